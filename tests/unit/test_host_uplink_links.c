@@ -13,11 +13,13 @@
 #include "radio_uplink_private.h"
 #include "rows.h"
 
-#define QRES_UPLINK_ROOM 222
+#define QRES_UPLINK_ROOM  222
+#define QRES_UPLINK_SPLIT 1 /* has no effect on a schema without `:split` */
 #include "qres_uplink.h"
 
 #define ROW_COUNT   6000
-#define FRAME_COUNT (6 * ROW_COUNT)
+#define FRAME_COUNT (12 * ROW_COUNT)
+#define CALM_COUNT  600 /* final rows of a `:split` case, on an ideal radio */
 #define PERIOD_NS   (60 * SERIES_SECOND_NS)
 #define START_NS    (INT64_C(1790000000) * SERIES_SECOND_NS)
 
@@ -37,11 +39,16 @@ struct link_case {
     bool has_no_times; /* all frames arrive at once */
     double clock;      /* error of the device's clock */
     uint32_t bound;    /* of a value that is busy and calm in turn; 0: none */
+    bool polls_late;   /* with `splits`: also between two samples */
+    bool splits;       /* the schema has `:split`, and some values are huge */
+    double duty;       /* with `splits`: percent of the time at SF12; 0: all */
+    unsigned jam; /* with `splits`: mean rows between outages of the radio */
 
     double held_max; /* with a bound: percent of frames not stored on arrival */
     double unused_max; /* percent of the delivered rows that are not stored */
     double lost_max;   /* percent of all rows; 0: not checked */
     double error_max;  /* of timestamps, in periods; 0: not checked */
+    bool may_doubt;    /* `error_max` exempts rows within a reported bound */
     bool may_disorder; /* a frame that is delayed across a reboot */
 };
 
@@ -96,7 +103,34 @@ static const struct link_case cases[] = {
     {"file without times", .group = 3, .room = 51, .loss = 10, .repeats = 10,
      .reorder = 10, .batch = 4096, .has_no_times = true, .unused_max = 1},
     {"slow file with reboots", .group = 3, .room = 51, .loss = 10,
-     .reboot = 700, .batch = 7, .has_no_times = true, .unused_max = 1}};
+     .reboot = 700, .batch = 7, .has_no_times = true, .unused_max = 1},
+
+    {"split", .splits = true, .room = 8, .wait = 15, .error_max = 0.1},
+    {"split, changing payload, duty cycle", .splits = true, .group = 3,
+     .wait = 15, .duty = 1, .error_max = 1.1},
+    {"split, overloaded", .splits = true, .room = 11, .wait = 15, .duty = 0.5,
+     .error_max = 1.1},
+    {"split, overloaded, late polls", .splits = true, .room = 11, .wait = 15,
+     .duty = 0.5, .polls_late = true, .may_doubt = true, .error_max = 1.1},
+    {"split, changing payload, late polls", .splits = true, .group = 3,
+     .wait = 15, .duty = 1, .jam = 500, .polls_late = true, .may_doubt = true,
+     .error_max = 1.1},
+    {"split, jammed, slow clock", .splits = true, .group = 2, .wait = 3,
+     .jam = 300, .clock = 0.03, .may_doubt = true, .error_max = 1.1},
+    {"split, jammed, reboots", .splits = true, .group = 3, .wait = 7, .duty = 2,
+     .jam = 300, .reboot = 500, .error_max = 1.1},
+    {"split, jammed, reordered events", .splits = true, .group = 3, .wait = 7,
+     .jam = 500, .repeats = 30, .reorder = 20, .error_max = 1.1},
+    {"split, jammed, file without times", .splits = true, .wait = 15,
+     .jam = 300, .batch = 4096, .has_no_times = true},
+    {"split, loss, +1", .splits = true, .group = 1, .room = 11, .wait = 7,
+     .loss = 5, .lost_max = 1, .unused_max = 0.1, .error_max = 0.1},
+    {"split, loss, duty cycle", .splits = true, .group = 3, .wait = 15,
+     .duty = 1, .jam = 500, .loss = 20, .repeats = 10, .unused_max = 1,
+     .error_max = 1.1},
+    {"split, bursts, reboots", .splits = true, .group = 3, .wait = 7, .duty = 2,
+     .jam = 500, .reboot = 300, .loss = 30, .burst = 4, .repeats = 10,
+     .reorder = 10, .unused_max = 5, .error_max = 2}};
 
 struct sent_frame {
     int64_t delivery_ns; /* decides the order */
@@ -118,10 +152,22 @@ static struct {
     int32_t values[ROW_COUNT];
     int64_t true_ns[ROW_COUNT];
     int64_t stored_ns[ROW_COUNT]; /* 0: not stored */
+    bool is_excused[ROW_COUNT];   /* it is within a reported uncertainty */
     unsigned wrong;
     bool is_busy;
     int32_t last_sent; /* value */
     unsigned held;     /* data frames that were not stored on arrival */
+    struct {
+        int64_t free_ns; /* when the radio may send again */
+        uint16_t room;
+        bool has_lost_piece; /* of the current message */
+        bool has_report;     /* likewise */
+        uint32_t report;
+        uint32_t reported; /* in this boot */
+        bool has_sent;     /* likewise */
+        uint64_t boots;    /* that have sent a data frame */
+        uint64_t dropped;  /* rows, as far as they were reported */
+    } radio;
 } run;
 
 static bool chance(double percent) {
@@ -213,6 +259,70 @@ static void send_frames(qres_uplink *up, int32_t value, int64_t now_ns) {
     }
 }
 
+/* Notes the frame whose last piece has just been sent. */
+static void note_message(const qres_uplink *up, struct sent_frame *piece) {
+    static struct uplink_rows rows;
+    struct qres_cell frame = {up->message + QRES_UPLINK_FRAME_AT_,
+                              (size_t)up->message_end - QRES_UPLINK_FRAME_AT_};
+
+    if (uplink_decode(&run.parsed, frame, &rows) == QRES_OK) {
+        piece->first = run.radio.has_lost_piece ? -1 : rows.values[0];
+        piece->count = (int32_t)rows.count;
+        run.radio.boots += !run.radio.has_sent;
+        run.radio.has_sent = true;
+    }
+    if (run.radio.has_report) {
+        run.radio.dropped += run.radio.report - run.radio.reported;
+        run.radio.reported = run.radio.report;
+    }
+    run.radio.has_lost_piece = run.radio.has_report = false;
+}
+
+/* Polls whenever the radio is free, up to the next row. */
+static void send_pieces(qres_uplink *up, int64_t now_ns, bool is_calm) {
+    static const uint16_t rooms[] = {5, 6, 8, 11, 11, 11, 11, 51, 51, 115, 222};
+    const struct link_case *link = run.link;
+    int64_t *free_ns = &run.radio.free_ns;
+
+    *free_ns = *free_ns < now_ns || is_calm ? now_ns : *free_ns;
+    if (link->jam != 0 && !is_calm && below(link->jam) == 0) {
+        *free_ns += PERIOD_NS * below(400);
+    }
+    if (!link->polls_late && *free_ns != now_ns) {
+        return;
+    }
+    while (*free_ns < now_ns + PERIOD_NS * 9 / 10) {
+        struct sent_frame piece = {*free_ns, *free_ns, -1, 0, 0, {0}};
+        uint8_t reports = up->reports;
+        bool is_missed;
+
+        if (run.radio.room == 0 || chance(10)) {
+            run.radio.room = link->room != 0 ? link->room : rooms[below(11)];
+        }
+        piece.size = (uint8_t)qres_uplink_poll(up, piece.bytes, run.radio.room);
+        if (piece.size == 0) {
+            return;
+        }
+        assert_true(piece.size <= run.radio.room);
+        if (up->reports < reports) {
+            run.radio.has_report = true;
+            run.radio.report = up->all_dropped;
+        }
+        is_missed = is_lost();
+        run.radio.has_lost_piece |= is_missed;
+        if (up->message_at >= up->message_end) {
+            note_message(up, &piece);
+        }
+        *free_ns += link->duty != 0 && !is_calm
+                        ? (int64_t)(1e8 * planner_airtime_ms(piece.size, 12) /
+                                    link->duty)
+                        : SERIES_SECOND_NS * 6 / 10;
+        for (int copies = 1 + chance(link->repeats); !is_missed && copies--;) {
+            deliver(piece, *free_ns - piece.arrival_ns);
+        }
+    }
+}
+
 static int32_t draw_change(void) {
     if (run.link->bound == 0) {
         return (int32_t)below(60001) - 30000;
@@ -234,16 +344,24 @@ static void sample_rows(void) {
         if (i == 0 || (link->reboot != 0 && below(link->reboot) == 0)) {
             qres_uplink_init(&up, run.schema, link->wait ? link->wait : 1000);
             now_ns += chance(70) ? 0 : PERIOD_NS * below(300);
+            run.radio.free_ns = run.radio.reported = 0;
+            run.radio.has_sent = run.radio.has_report = false;
+            run.radio.has_lost_piece = false;
         }
         now_ns += (int64_t)((double)PERIOD_NS * (1 + link->clock));
         value += draw_change();
-        run.values[i] = value;
+        run.values[i] =
+            link->splits && chance(10) ? (int32_t)below(INT32_MAX) : value;
         run.true_ns[i] = now_ns;
-        qres_uplink_add(&up, (int32_t[]){i, value});
+        qres_uplink_add(&up, (int32_t[]){i, run.values[i]});
         if (i == ROW_COUNT - 1) {
             qres_uplink_hurry(&up);
         }
-        send_frames(&up, value, now_ns);
+        if (link->splits) {
+            send_pieces(&up, now_ns, i >= ROW_COUNT - CALM_COUNT);
+        } else {
+            send_frames(&up, value, now_ns);
+        }
     }
 }
 
@@ -279,8 +397,21 @@ static void on_discard(void *context, const struct uplink_frame *frame,
     assert_true(strlen(reason) != 0);
 }
 
-static const struct uplink_receiver_config config = {.put_row = on_row,
-                                                     .discard = on_discard};
+static void on_notice(void *context, const char *text,
+                      const struct uplink_doubt *doubt) {
+    (void)context;
+    (void)text;
+    for (size_t i = 0; doubt != NULL && run.link->may_doubt && i < ROW_COUNT;
+         i++) {
+        run.is_excused[i] |=
+            run.stored_ns[i] >= doubt->first_ns &&
+            run.stored_ns[i] <= doubt->last_ns &&
+            llabs(run.stored_ns[i] - run.true_ns[i]) <= doubt->uncertainty_ns;
+    }
+}
+
+static const struct uplink_receiver_config config = {
+    .put_row = on_row, .discard = on_discard, .notice = on_notice};
 
 static struct uplink_receiver *restart(struct uplink_receiver *old) {
     struct uplink_receiver *receiver = uplink_receiver_create(&config);
@@ -304,6 +435,7 @@ static struct uplink_device_stats receive(bool restarts) {
     struct fault fault = {0};
 
     memset(run.stored_ns, 0, sizeof run.stored_ns);
+    memset(run.is_excused, 0, sizeof run.is_excused);
     assert_int_equal(uplink_receiver_configure(receiver, &schema, 1, 0, &fault),
                      QRES_OK);
     for (size_t i = 0; i < run.frame_count; i++) {
@@ -318,6 +450,10 @@ static struct uplink_device_stats receive(bool restarts) {
                            : sent->arrival_ns};
 
         assert_int_equal(uplink_receiver_put(receiver, &frame), QRES_OK);
+        if (i + 1 == run.frame_count && run.link->splits) {
+            assert_int_equal(
+                uplink_receiver_settle(receiver, (struct qres_cell){0}), 0);
+        }
         if (i + 1 == run.frame_count) {
             assert_int_equal(uplink_receiver_end(receiver, &fault), QRES_OK);
         }
@@ -346,6 +482,7 @@ struct outcome {
     double frames;
     double held;
     double doubtful;
+    double dropped;
 };
 
 static void compare(struct outcome *outcome,
@@ -367,9 +504,12 @@ static void compare(struct outcome *outcome,
         outcome->unused += is_delivered[i] && run.stored_ns[i] == 0;
         if (run.stored_ns[i] != 0) {
             outcome->disordered += run.stored_ns[i] <= previous_ns;
-            outcome->error = fmax(
-                outcome->error,
-                fabs((double)(run.stored_ns[i] - run.true_ns[i])) / PERIOD_NS);
+            outcome->error =
+                fmax(outcome->error,
+                     run.is_excused[i]
+                         ? 0
+                         : fabs((double)(run.stored_ns[i] - run.true_ns[i])) /
+                               PERIOD_NS);
             previous_ns = run.stored_ns[i];
             count++;
             end = i + 1;
@@ -378,11 +518,37 @@ static void compare(struct outcome *outcome,
     outcome->frames += (double)run.frame_count;
     outcome->held += run.held;
     outcome->doubtful += (double)stats->doubtful_rows;
+    outcome->dropped += (double)stats->dropped_rows;
     outcome->stored += (double)count;
     assert_int_equal(stats->received_rows + stats->repaired_rows, count);
     if (run.link->reboot == 0 && run.link->burst < 100 && stats->boots == 1) {
-        assert_true(stats->lost_rows <= end - count);
-        assert_true(stats->lost_rows == end - count || run.stored_ns[0] == 0);
+        uint64_t missing = stats->lost_rows + stats->dropped_rows;
+
+        assert_true(missing <= end - count);
+        assert_true(missing == end - count || run.stored_ns[0] == 0);
+    }
+}
+
+/* Only the rows in the sender's memory at a reboot may be unaccounted for. */
+static void check_drops(uint64_t seed,
+                        const struct uplink_device_stats *stats) {
+    uint64_t stored = stats->received_rows + stats->repaired_rows;
+
+    if (!run.link->splits) {
+        return;
+    }
+    assert_false(stats->cannot_split);
+    if (stats->dropped_rows > run.radio.dropped ||
+        (run.link->loss == 0 && (stats->dropped_rows != run.radio.dropped ||
+                                 stats->boots != run.radio.boots))) {
+        fail_msg("seed %u: %u dropped rows and %u boots instead of %u and %u",
+                 (unsigned)seed, (unsigned)stats->dropped_rows,
+                 (unsigned)stats->boots, (unsigned)run.radio.dropped,
+                 (unsigned)run.radio.boots);
+    }
+    if (run.link->loss == 0 && run.link->reboot == 0) {
+        assert_int_equal(stored + stats->dropped_rows, ROW_COUNT);
+        assert_int_equal(stats->lost_rows, 0);
     }
 }
 
@@ -397,7 +563,8 @@ static void test_link(void **state) {
 
     (void)snprintf(run.schema, sizeof run.schema,
                    link->group != 0 ? "60s+%u" : "60s", link->group);
-    (void)snprintf(strchr(run.schema, '\0'), 40, " i=0,34,2,1024 v=0,52,38");
+    (void)snprintf(strchr(run.schema, '\0'), 40, "%s i=0,34,2,1024 v=0,52,38",
+                   link->splits ? ":split" : "");
     assert_int_equal(uplink_schema_parse(run.schema, &run.parsed, &fault), 0);
     for (uint64_t seed = 1; seed <= count; seed++) {
         struct uplink_device_stats stats;
@@ -405,6 +572,7 @@ static void test_link(void **state) {
         run.random = seed * UINT64_C(0x9e3779b97f4a7c15);
         run.frame_count = run.wrong = run.held = 0;
         run.is_down = run.is_busy = false;
+        memset(&run.radio, 0, sizeof run.radio);
         sample_rows();
         qsort(run.frames, run.frame_count, sizeof *run.frames,
               compare_delivery);
@@ -414,6 +582,7 @@ static void test_link(void **state) {
                      run.wrong);
         }
         compare(&outcome, &stats);
+        check_drops(seed, &stats);
         if (outcome.disordered != 0 && !link->may_disorder) {
             fail_msg("seed %u: rows are out of order", (unsigned)seed);
         }
@@ -422,11 +591,13 @@ static void test_link(void **state) {
         assert_memory_equal(first_ns, run.stored_ns, sizeof first_ns);
     }
     printf("# %s: lost %.3f %%, unused %.3f %%, error %.2f periods, "
-           "%.0f out of order, held %.2f %%, doubtful %.2f %%\n",
+           "%.0f out of order, held %.2f %%, doubtful %.2f %%, "
+           "dropped %.2f %%\n",
            link->name, 100 - 100 * outcome.stored / (double)(count * ROW_COUNT),
            100 * outcome.unused / outcome.delivered, outcome.error,
            outcome.disordered, 100 * outcome.held / outcome.frames,
-           100 * outcome.doubtful / outcome.stored);
+           100 * outcome.doubtful / outcome.stored,
+           100 * outcome.dropped / (double)(count * ROW_COUNT));
     assert_true(link->bound == 0 ||
                 100 * outcome.held <= link->held_max * outcome.frames);
     assert_true(100 * outcome.unused <= link->unused_max * outcome.delivered);

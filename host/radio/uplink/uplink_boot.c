@@ -223,7 +223,8 @@ static int64_t unwrap_slot(const struct uplink_schema *schema,
     int64_t slots = fit->distance * 2 / (neighbour->count + entry->count) *
                     (schema->group + 1) / schema->group;
 
-    slots = slots > cycle / 2 ? slots : cycle / 2;
+    /* Such a gap may be dropped rows whose report was lost. */
+    slots = slots > cycle / 2 && !schema->splits ? slots : cycle / 2;
     return uplink_unwrap(entry->bytes[1], cycle,
                          fit->row > neighbour->row ? neighbour->slot + slots
                                                    : neighbour->slot - slots);

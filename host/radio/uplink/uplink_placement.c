@@ -141,14 +141,18 @@ static bool has_continued(const struct candidate *candidate) {
 static bool fit_by_numbers(struct candidate *candidate) {
     const struct uplink_boot *boot = &candidate->current;
     const struct uplink_entry *tail;
+    int64_t row;
 
     if (boot->count == 0 || boot->schema != candidate->schema) {
         return false;
     }
     tail = uplink_boot_tail(boot);
     candidate->boot = *boot;
-    if (!uplink_boot_fit(boot, candidate->entry, tail, uplink_end_row(tail),
-                         &candidate->fit)) {
+    row = uplink_end_row(tail);
+    if (candidate->entry->dropped > tail->dropped) {
+        row += candidate->entry->dropped - tail->dropped;
+    }
+    if (!uplink_boot_fit(boot, candidate->entry, tail, row, &candidate->fit)) {
         return false;
     }
     if (!is_tail(candidate) && !candidate->has_times) {
@@ -472,11 +476,21 @@ static bool could_be_misdated(const struct candidate *candidate) {
 
 /* The tolerance for a long gap can exceed all that the boot had sent before. */
 static bool could_hide_reboot(const struct candidate *candidate) {
-    return candidate->could_be_reboot && is_tail(candidate) &&
-           !is_near(candidate) &&
-           !(uplink_is_bounded_gap(&candidate->fit) &&
+    const struct uplink_entry *entry = candidate->entry;
+
+    if (!candidate->could_be_reboot || !is_tail(candidate) ||
+        is_near(candidate)) {
+        return false;
+    }
+    /* Without losses, a sender that splits leaves no such gap unreported. */
+    if (candidate->schema->splits) {
+        return arrival_error(candidate) > 1 + elapsed_rows(candidate) / 100 ||
+               (uplink_has(entry, UPLINK_VERIFIED) &&
+                uplink_is_first_frame(entry));
+    }
+    return !(uplink_is_bounded_gap(&candidate->fit) &&
              arrival_error(candidate) <= 1) &&
-           (candidate->fit.row == candidate->entry->number ||
+           (candidate->fit.row == entry->number ||
             could_be_misdated(candidate));
 }
 

@@ -94,6 +94,20 @@ static double tolerance(const struct evidence *evidence, double wander,
            fmin((wander + 2 * evidence->wander) * span, period_ns);
 }
 
+/*
+ * Pieces keep a radio at its duty cycle, so it may send at any time between two
+ * samples. That phase wanders from frame to frame, and looks like drift.
+ */
+static bool polls_freely(const struct evidence *evidence) {
+    return evidence->pending->boot->schema->splits;
+}
+
+/* It waited for the radio, so it may be punctual by chance. */
+static bool is_queued(const struct evidence *evidence,
+                      const struct uplink_entry *frame) {
+    return polls_freely(evidence) && frame->age > 1;
+}
+
 static bool is_punctual(const struct evidence *evidence,
                         struct uplink_line line,
                         const struct uplink_entry *frame) {
@@ -102,8 +116,9 @@ static bool is_punctual(const struct evidence *evidence,
                           line.period_ns / 2);
 
     return fabs(lateness(line, frame)) <=
-           lost_ns + tolerance(evidence, UPLINK_CRYSTAL_ERROR, line.period_ns,
-                               span_ns(line, frame));
+           (polls_freely(evidence) ? 0 : lost_ns) +
+               tolerance(evidence, UPLINK_CRYSTAL_ERROR, line.period_ns,
+                         span_ns(line, frame));
 }
 
 /* A poll can come at any time before the next sample. */
@@ -260,9 +275,9 @@ static struct uplink_decision follow(const struct evidence *evidence,
     double late_ns = lateness(evidence->line, frame);
     double drift_ns =
         copysign(fmax(fabs(late_ns) - evidence->jitter_ns, 0), late_ns);
+    double rest_ns = is_queued(evidence, frame) ? 0 : late_ns - drift_ns;
     double change =
-        drift_ns / span +
-        (late_ns - drift_ns) / (span + SMOOTHING * evidence->jitter_ns);
+        drift_ns / span + rest_ns / (span + SMOOTHING * evidence->jitter_ns);
 
     return adopt(evidence->pending, index,
                  line_at(frame, evidence->line.period_ns * (1 + change)),
@@ -534,7 +549,8 @@ static bool start_with_consensus(const struct evidence *evidence,
     double period_ns = found.line.period_ns;
     double change = 0;
 
-    if (found.count < LINE_COUNT ||
+    if (found.count < (is_queued(evidence, latest(evidence)) ? START_COUNT
+                                                             : LINE_COUNT) ||
         !(is_near(period_ns, known_ns) || is_near(period_ns, nominal_ns) ||
           (found.count >= START_COUNT &&
            period_ns > fmin(known_ns, nominal_ns) / UPLINK_BACKLOG_SPEED))) {
@@ -693,6 +709,8 @@ bool uplink_timeline_decide(const struct uplink_pending *pending,
                follow_envelope(&evidence, decision);
     }
     return follow_punctual(&evidence, decision) ||
+           (polls_freely(&evidence) && (follow_early(&evidence, decision) ||
+                                        keep_in_period(&evidence, decision))) ||
            follow_drift(&evidence, decision) ||
            follow_change(&evidence, decision) ||
            follow_early(&evidence, decision) ||
