@@ -258,7 +258,7 @@ if(curl AND mosquitto AND http_server)
                  notification_targets alert_mishaps alert_tutorial)
   recorder_test(notification_groups GROUP peers)
   recorder_test(notification_quota GROUP slow)
-  recorder_test(unprotected GROUP peers)
+  recorder_tests(peers statestream unprotected)
   recorder_test(incident_truth GROUP slow)
   long_recorder_test(ntfy recorder test_ntfy.py)
   sized_recorder_test(forward.kills forward test_forward.py 60 500

@@ -504,8 +504,13 @@ void incident_set_role(struct alert_store *store, struct alert_key fault,
          (role != OUTAGE_LEADER &&
           found->incident.state == INCIDENT_PENDING))) {
         struct alert alert = *found;
+        struct incident_match match;
+        char text[ALERT_TEXT_SIZE];
 
-        alert.text = cause->text;
+        begin_match(&match, &fault);
+        (void)snprintf(text, sizeof text, "%s%s%s", match.column,
+                       match.column[0] != '\0' ? ": " : "", cause->text);
+        alert.text = text;
         set_role(&alert.incident, role);
         alert_store_put(store, &alert);
     }
@@ -523,11 +528,16 @@ enum outage_role incident_role(struct alert_list *list,
     return (alert->incident.kinds & MUTED) != 0 ? OUTAGE_MUTED : OUTAGE_MEMBER;
 }
 
+/* That of an unavailable entity has a column. */
+static bool has_silence(const struct incident *incident) {
+    return strncmp(incident->faults, "silent:", strlen("silent:")) == 0 ||
+           strstr(incident->faults, INCIDENT_SEPARATOR "silent:") != NULL;
+}
+
 /* Its device has returned, but without one of its probes. */
 static bool has_outlasted_outage(const struct incident *incident,
                                  int64_t now_s) {
-    return incident->faults[0] != '\0' &&
-           find_entry(incident->faults, "silent:") == NULL &&
+    return incident->faults[0] != '\0' && !has_silence(incident) &&
            find_entry(incident->faults, "missing:") == NULL &&
            now_s > incident->until_s + REVIEW_S;
 }
@@ -798,8 +808,7 @@ bool incident_is_switch(const struct alert *alert) {
 }
 
 bool incident_is_offline(const struct alert *alert) {
-    return alert->key.kind == ALERT_INCIDENT &&
-           find_entry(alert->incident.faults, "silent:") != NULL;
+    return alert->key.kind == ALERT_INCIDENT && has_silence(&alert->incident);
 }
 
 void incident_set_withheld(struct alert_store *store, const struct alert *alert,

@@ -49,6 +49,17 @@ struct hook_event {
     const char *title; /* in place of that of its kind; or NULL */
 };
 
+/* What MQTT statestream says of an entity. */
+enum entity_state {
+    ENTITY_AVAILABLE, /* or nothing */
+    ENTITY_UNAVAILABLE,
+    ENTITY_LOST /* for long enough to report it */
+};
+
+#define UNAVAILABLE_TEXT "unavailable in Home Assistant"
+#define UNAVAILABLE_ADVICE                                                     \
+    "check the device, or set hold=forever for it if it is often off"
+
 /* Events of the current minute; see "Event limit" in stream_monitor.h. */
 struct hook_quota {
     int64_t start_s;
@@ -89,6 +100,9 @@ struct hook {
     struct mqtt_link *broker;         /* or NULL */
     /* Whether `broker-lost` explains a lack of data; set with `broker`. */
     bool (*is_cut_off)(const struct mqtt_link *broker, struct alert_key key);
+    const struct availability *entities; /* NULL without MQTT */
+    enum entity_state (*find_entity)(const struct availability *entities,
+                                     struct alert_key key);
     /* Whether a rule reports the same outage; set with `rules`. */
     bool (*is_redundant)(const struct rule_set *rules,
                          const struct alert *incident);
@@ -130,6 +144,12 @@ void hook_pass_event(struct hook *hook, struct hook_event event);
 static inline bool hook_is_cut_off(const struct hook *hook,
                                    struct alert_key key) {
     return hook->broker != NULL && hook->is_cut_off(hook->broker, key);
+}
+
+static inline enum entity_state hook_find_entity(const struct hook *hook,
+                                                 struct alert_key key) {
+    return hook->entities != NULL ? hook->find_entity(hook->entities, key)
+                                  : ENTITY_AVAILABLE;
 }
 
 static inline enum event_reach hook_reach_of(const struct alert *alert) {

@@ -51,6 +51,14 @@ static bool is_unusual_dropout(const struct rule_series *series) {
            (series->unknown_s != 0 || is_omitted(series));
 }
 
+/* Whether Home Assistant has called its entity unavailable for a while. */
+static bool is_unavailable(const struct rule_set *set,
+                           const struct rule_series *series) {
+    return set->hook->entities != NULL &&
+           hook_find_entity(set->hook, rule_series_key(set, series)) ==
+               ENTITY_LOST;
+}
+
 /*
  * A device has the same tags in all streams, except that the entities of Home
  * Assistant differ in a word such as "temperature".
@@ -215,6 +223,9 @@ struct rule_report rule_readings_report(struct rule_set *set,
                        "check the probe",
                        rule_number_round(series->rule->setting,
                                          series->probe.doubted, number));
+    } else if (is_unavailable(set, series)) {
+        rule_text_copy("; it is " UNAVAILABLE_TEXT, report.remark,
+                       sizeof report.remark);
     }
     widen_audience(set, series, false, &report);
     return report;
@@ -441,6 +452,10 @@ static bool has_lost_readings(struct rule_set *set, struct rule_series *series,
                               rule_series_awaited_s(set, series, now_s));
     int64_t hold_s;
 
+    if (is_unavailable(set, series) &&
+        !rule_readings_behaviour(set, series).has_set_hold) {
+        return is_expected(set, series, now_s);
+    }
     if (held_s <= HOLD_MIN_S || !rule_series_is_settled(set, series, now_s) ||
         !is_expected(set, series, now_s)) {
         return false;
@@ -590,7 +605,8 @@ static unsigned count_shared_reports(const struct loss_survey *survey,
 
         count += other->rule == series->rule &&
                  series->seen_s <= other->lost_s &&
-                 llabs(apart_s) <= rule_readings_behaviour(set, first).gap_s;
+                 (llabs(apart_s) <= rule_readings_behaviour(set, first).gap_s ||
+                  (is_unavailable(set, series) && is_unavailable(set, other)));
     }
     return count;
 }
@@ -725,18 +741,23 @@ static bool covers_stream(const struct rule_set *set,
 
 bool rule_readings_cover_incident(const struct rule_set *set,
                                   const struct alert *incident) {
+    bool is_entity = strstr(incident->text, UNAVAILABLE_ADVICE) != NULL;
+
     /* Any other text names further devices or columns. */
-    if (strstr(incident->text, SILENCE_TEXT) == NULL) {
+    if (!is_entity && strstr(incident->text, SILENCE_TEXT) == NULL) {
         return false;
     }
     for (size_t i = 0; i < set->state.series.count; i++) {
         const struct rule_series *series = &set->state.series.items[i];
 
+        /* A known failure does not wait for a `no data` rule. */
         if ((series->loss == LOSS_REPORTED || reports_no_data(series) ||
-             governs_outage(series, incident->start_s)) &&
-            llabs(series->last_ms / 1000 - incident->start_s) <=
-                rule_max(rule_readings_behaviour(set, series).gap_s,
-                         UNKNOWN_MAX_S) &&
+             (!is_entity && governs_outage(series, incident->start_s))) &&
+            (is_entity
+                 ? is_unavailable(set, series)
+                 : llabs(series->last_ms / 1000 - incident->start_s) <=
+                       rule_max(rule_readings_behaviour(set, series).gap_s,
+                                UNKNOWN_MAX_S)) &&
             is_same_device(set, rule_state_subject(&set->state, series),
                            &incident->key)) {
             return true;

@@ -64,6 +64,7 @@ void broker_watch_tick(struct broker_watch *watch, struct hook *hook,
         watch->connections = stats->connections;
         watch->unstable_ms = now_ms;
     }
+    watch->connected_s = (int64_t)(now_ms - watch->unstable_ms) / 1000;
     if (now_ms - watch->unstable_ms >= STABLE_MS) {
         watch->stable_ms = now_ms;
         if (is_active) {

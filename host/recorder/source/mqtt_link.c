@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "availability.h"
 #include "base_json.h"
 #include "mqtt_target.h"
 #include "replica_forward.h"
@@ -32,7 +33,9 @@ struct mqtt_link {
     struct mqtt_session session;
     struct mqtt_client *client;
     struct broker_watch watch;
-    bool repeats_retained; /* the broker sends them only for the rules */
+    struct availability entities;
+    bool wants_retained;   /* with each connection, for rules or entities */
+    bool repeats_retained; /* the broker sends them only for that reason */
     bool owes_request; /* for retained messages; the quota has postponed it */
     struct hook_quota requests;
     uint64_t skipped[MQTT_SKIP_COUNT];
@@ -91,8 +94,9 @@ static bool on_message(void *context, const struct mqtt_message *message) {
         struct source *source = link->sources[i];
         /* A test closes each stream after its first row. */
         enum topic_outcome own =
-            source->is_over ? TOPIC_LOST
-                            : topic_source_put(source, message, is_repeat);
+            source->is_over
+                ? TOPIC_LOST
+                : topic_source_put(source, &link->entities, message, is_repeat);
 
         outcome = own > outcome ? own : outcome;
         if (own == TOPIC_KEPT && stream_is_full(&source->stream)) {
@@ -164,7 +168,7 @@ static void on_unsubscribed(void *context) {
 static void on_connected(void *context, bool is_resumed) {
     struct mqtt_link *link = context;
 
-    link->repeats_retained = link->set->settings->rules != NULL && is_resumed &&
+    link->repeats_retained = link->wants_retained && is_resumed &&
                              !link->session.has_new_filters &&
                              strcmp(mqtt_link_stats(link)->protocol, "5") == 0;
     if (link->set->config.hook->rules != NULL) {
@@ -191,6 +195,7 @@ static int attach_sources(struct mqtt_link *link) {
     struct source_set *set = link->set;
     int result = QRES_OK;
 
+    link->wants_retained = set->settings->rules != NULL;
     link->sources = calloc(set->settings->count + 1, sizeof(struct source *));
     if (link->sources == NULL) {
         return QRES_E_MEMORY;
@@ -200,6 +205,7 @@ static int attach_sources(struct mqtt_link *link) {
          i++) {
         if (set->sources[i].type == &topic_source) {
             link->sources[link->source_count++] = &set->sources[i];
+            link->wants_retained |= topic_source_has_entities(&set->sources[i]);
             result = topic_source_attach(&set->sources[i], &link->filters,
                                          &link->client);
         }
@@ -221,6 +227,12 @@ static bool open_session(struct mqtt_link *link) {
                                  &link->filters, &fault)) != QRES_OK) {
         news("%s/mqtt: %s", config->state, fault.reason);
         return false;
+    }
+    if (!config->is_test) {
+        availability_open(&link->entities, link->set,
+                          STATE_PATH("%s.entities", link->session.prefix));
+        config->hook->entities = &link->entities;
+        config->hook->find_entity = availability_find;
     }
     mqtt_target_begin_payload(link->session.client_id, &json);
     link->signature_size = json.size;
@@ -247,7 +259,7 @@ static bool open_client(struct mqtt_link *link) {
         .broker = settings_mqtt_broker(set->settings),
         .client_id = link->session.client_id,
         .is_persistent = !set->config.is_test,
-        .wants_retained = set->settings->rules != NULL,
+        .wants_retained = link->wants_retained,
         .keep_alive_s = choose_keep_alive_s(set->settings),
         .filters = &link->filters,
         .obsolete = (const char *const *)link->session.obsolete.items,
@@ -266,6 +278,10 @@ static bool open_client(struct mqtt_link *link) {
 static bool is_cut_off(const struct mqtt_link *link, struct alert_key key) {
     const struct source *source = source_set_find(link->set, key.stream);
 
+    /* An entity that is still unavailable has no need to connect again. */
+    if (availability_find(&link->entities, key) == ENTITY_LOST) {
+        return false;
+    }
     return source != NULL &&
            (source->type == &topic_source ||
             source->last_input == topic_source.key) &&
@@ -312,6 +328,7 @@ void mqtt_link_tick(struct mqtt_link *link) {
     if (link != NULL && link->client != NULL && !link->set->config.is_test) {
         broker_watch_tick(&link->watch, link->set->config.hook,
                           link->set->settings->mqtt.url, mqtt_link_stats(link));
+        availability_tick(&link->entities, link->watch.connected_s);
         if (link->owes_request) {
             request_retained(link, NULL);
         }
@@ -327,6 +344,7 @@ void mqtt_link_close(struct mqtt_link *link) {
 void mqtt_link_free(struct mqtt_link *link) {
     if (link != NULL) {
         mqtt_client_free(link->client);
+        availability_close(&link->entities);
         mqtt_session_free(&link->session);
         string_array_free(&link->filters);
         free(link->sources);

@@ -438,6 +438,8 @@ void text_input_settle(struct source *source, bool is_end);
  * docs/guides/mqtt.md. The connection is in "MQTT link" in recorder_source.h.
  */
 
+struct availability;
+
 enum topic_outcome {
     TOPIC_NO_MATCH,
     TOPIC_EMPTY,
@@ -452,11 +454,14 @@ enum topic_outcome {
  */
 int topic_source_attach(struct source *source, struct string_array *filters,
                         struct mqtt_client *const *client);
+/* Whether a pattern has the tags of Home Assistant's entities. */
+bool topic_source_has_entities(const struct source *source);
 /*
  * Stores a message under the first of the source's patterns that matches. With
  * `is_repeat`, only the rules see it.
  */
 enum topic_outcome topic_source_put(struct source *source,
+                                    struct availability *entities,
                                     const struct mqtt_message *message,
                                     bool is_repeat);
 /* Whether all messages that need an acknowledgement are durable. */
@@ -593,8 +598,9 @@ struct broker_watch {
     uint64_t stable_ms;   /* the last tick with a lasting connection */
     uint64_t unstable_ms; /* the last one without any, or with a new one */
     uint64_t connections;
-    int64_t lost_s; /* when `broker-lost` was last active; or 0 */
-    bool is_down;   /* it is active, or about to be */
+    int64_t lost_s;      /* when `broker-lost` was last active; or 0 */
+    int64_t connected_s; /* the age of the connection */
+    bool is_down;        /* it is active, or about to be */
 };
 
 /* Whether the broker is lost, or the device has had no time to report since. */

@@ -103,7 +103,12 @@ static void add_stream(struct reporter_list *list, struct stream *stream,
     for (uint32_t i = 0; i < count; i++) {
         struct reporter device = describe_device(stream, i, hosts);
 
-        (void)ARRAY_PUSH(&list->all, device);
+        /* An unavailable entity has its own alert, unless it had this one. */
+        if ((device.is_silent && device.watch->role == OUTAGE_LEADER) ||
+            hook_find_entity(silence->hook, reporter_key(&device)) ==
+                ENTITY_AVAILABLE) {
+            (void)ARRAY_PUSH(&list->all, device);
+        }
         if (!device.is_silent && whole.stream == NULL) {
             whole = device;
         } else if (!device.is_silent) {

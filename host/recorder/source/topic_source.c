@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "availability.h"
 #include "setting_keys.h"
 #include "rule_set.h"
 #include "unprotected.h"
@@ -39,6 +40,7 @@ struct delivery {
     bool has_names; /* the payload names its own fields */
     bool has_lines; /* as line protocol */
     bool has_rows;
+    bool is_entity; /* of Home Assistant */
     bool is_repeat;
     bool is_lost;
 };
@@ -118,6 +120,61 @@ static int read_topic(struct delivery *delivery, const struct mqtt_match *match,
     return series_builder_join(builder, &delivery->key, fault);
 }
 
+/* ---- entities of Home Assistant ----------------------------------------- */
+
+static bool has_wildcard(const char *pattern, const char *name) {
+    const char *found = strstr(pattern, name);
+
+    return found != NULL && strcspn(found, "/") == strlen(name);
+}
+
+static bool names_entities(const char *pattern) {
+    return has_wildcard(pattern, "+domain") &&
+           has_wildcard(pattern, "+entity_id");
+}
+
+bool topic_source_has_entities(const struct source *source) {
+    const struct topic_reader *reader = source->state;
+    const char *pattern = reader->patterns;
+
+    while (*pattern != '\0' && !names_entities(pattern)) {
+        pattern += strlen(pattern) + 1;
+    }
+    return *pattern != '\0';
+}
+
+/* The row has a null for both `unavailable` and `unknown`. */
+static void note_entity(struct delivery *delivery,
+                        const struct mqtt_match *match,
+                        struct availability *entities) {
+    const struct mqtt_message *message = delivery->message;
+    const char *last = strrchr(message->topic, '/');
+
+    if (last != NULL && strcmp(last, "/state") == 0 &&
+        read_topic(delivery, match, &(struct fault){0}) == QRES_OK) {
+        struct qres_cell field = qres_buffer_view(&delivery->reader->field);
+
+        field.size -= field.size != 0;
+        availability_note(entities, delivery->source,
+                          field.size != 0 ? field : qres_cell_of("value"),
+                          delivery->key, message->payload,
+                          message->is_retained);
+    }
+}
+
+/* The broker also retains the readings that an entity had before it failed. */
+static bool is_outdated(const struct stream_config *config,
+                        const struct series_row *row) {
+    char label[SERIES_LABEL_SIZE];
+
+    device_silence_name(row->key, label);
+    return row->fields[0].value.type != SERIES_NULL &&
+           hook_find_entity(
+               config->hook,
+               (struct alert_key){.stream = config->name, .series = label}) !=
+               ENTITY_AVAILABLE;
+}
+
 /* ---- payloads ----------------------------------------------------------- */
 
 /* A retained value that is undated or repeated is still the newest. */
@@ -131,7 +188,10 @@ static void check_retained(const struct stream_config *config,
         .is_retained =
             !row->has_own_time || rule_time_is_unset(row->time_ns / 1000000)};
 
-    if (config->hook->rules != NULL) {
+    if (!config->is_test) {
+        display_names_note(&config->hook->names, config->name, row);
+    }
+    if (config->hook->rules != NULL && !is_outdated(config, row)) {
         rule_set_put_series(config->hook->rules, &origin, row);
     }
 }
@@ -151,6 +211,24 @@ static int on_row(void *context, const struct series_row *parsed,
     return stream_put_series(&delivery->source->stream, &row, fault);
 }
 
+/* A state can be any sentence, and an attribute an empty list. */
+static int put_as_text(struct delivery *delivery,
+                       const struct device_message *message,
+                       struct fault *fault) {
+    struct series_builder *builder = &delivery->reader->parser.builder;
+    struct series_row row = {.time_ns = message->now_ns};
+
+    *fault = (struct fault){0};
+    series_builder_reset(builder);
+    builder->prefix = qres_cell_of("");
+    series_builder_key(builder, message->key);
+    series_builder_field(
+        builder, message->name,
+        (struct series_value){.type = SERIES_STRING, .text = message->payload});
+    RETURN_IF_ERROR(series_builder_finish(builder, &row, fault));
+    return on_row(delivery, &row, fault);
+}
+
 static void put_device_message(struct delivery *delivery) {
     struct message_parser *parser = &delivery->reader->parser;
     struct qres_cell field = qres_buffer_view(&delivery->reader->field);
@@ -160,10 +238,14 @@ static void put_device_message(struct delivery *delivery) {
         .name = {field.text, field.size - (field.size != 0)},
         .now_ns = delivery->now_ns};
     struct fault fault = {0};
+    int result;
 
     parser->builder.prefix = delivery->has_names ? field : qres_cell_of("");
-    if (device_message_parse(parser, &message, on_row, delivery, &fault) !=
-        QRES_OK) {
+    result = device_message_parse(parser, &message, on_row, delivery, &fault);
+    if (result == QRES_E_DATA && delivery->is_entity && field.size != 0) {
+        result = put_as_text(delivery, &message, &fault);
+    }
+    if (result != QRES_OK) {
         reject(delivery, message.payload, &fault);
     }
 }
@@ -267,6 +349,7 @@ static void deliver(struct delivery *delivery, const struct mqtt_match *match) {
 }
 
 enum topic_outcome topic_source_put(struct source *source,
+                                    struct availability *entities,
                                     const struct mqtt_message *message,
                                     bool is_repeat) {
     struct topic_reader *reader = source->state;
@@ -283,6 +366,10 @@ enum topic_outcome topic_source_put(struct source *source,
     }
     if (*pattern == '\0') {
         return TOPIC_NO_MATCH;
+    }
+    delivery.is_entity = names_entities(pattern);
+    if (delivery.is_entity) {
+        note_entity(&delivery, &match, entities);
     }
     /* The bytes 11 and 12 are more likely a binary value than white space. */
     if (message_trim(message->payload).size == 0 &&

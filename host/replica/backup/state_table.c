@@ -145,6 +145,8 @@ const struct state_entry state_table[] = {
      .shape = TEXT_LINES,
      .removal = "the broker may keep earlier subscriptions",
      .contents = "The subscriptions of a session"},
+    {"mqtt/*.entities", SYNC_NEVER, COPY_FIRST,
+     .contents = "The entities of Home Assistant that are unavailable"},
     {"mqtt/*.new", SYNC_NAME, COPY_FIRST,
      .contents = "Marks a session that has not connected yet"},
     {"forward/site", SYNC_ALWAYS, COPY_FIRST, &patterned_file_kind,
