@@ -148,8 +148,9 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "plan, simulate and decode the frames of a battery sensor" POSIX_NOTE,
          "plan FILE\tpropose a schema for the sample data in FILE, replay the "
          "data over a lossy link, and compare bytes, LoRa airtime, delay and "
-         "lost rows with CayenneLPP and a packed struct. FILE may be a .qres "
-         "file or a table that compress accepts\n"
+         "lost rows with CayenneLPP and a packed struct. Also states the "
+         "values that fit a packet and the longest silence. FILE may be a "
+         ".qres file or a table that compress accepts\n"
          "send FILE\tsimulate a sensor that samples the rows of FILE, and "
          "print the frames that a lossy link delivers. They arrive at the "
          "times in FILE\n"

@@ -370,9 +370,17 @@ static const struct cli_option option_table[] = {
      "payload size of a frame, from 5 to 255 (default: 51)",
      FIELD(uplink.payload), KNOWN_BY(UPLINK), 0, OPTION_COUNT},
     {"wait", "ROWS", "255",
-     "sampling periods that a row may wait for its frame to fill (default and "
-     "maximum: 255)",
+     "sampling periods that a row may wait for its frame to fill, up to 255 "
+     "(default: the most that the schema's :silence allows, otherwise 255)",
      FIELD(uplink.wait), KNOWN_BY(UPLINK), 0, OPTION_NUMBER},
+    /* The values are sets of PLANNER_RATE_SF12 and PLANNER_RATE_SF10. */
+    {"region", "REGION",
+     "none=0 eu868=1 eu433=1 in865=1 kr920=1 us915=2 au915=3 as923=3 any=3",
+     "LoRaWAN region, whose slowest data rate the schema must allow for: "
+     "eu868, eu433, in865, kr920, us915, au915, as923 or any; none for a link "
+     "with a fixed payload and no duty cycle (default: any for plan, none for "
+     "send)",
+     FIELD(uplink.rates), KNOWN_BY(UPLINK), 0, OPTION_CHOICE},
     {"bound", "E,...", NULL,
      "send at once when a value moves by more than E, and all other rows "
      "later; one E for all columns or one per column, in its units. 2r is two "
@@ -404,9 +412,19 @@ static const struct cli_option option_table[] = {
      "for plan: send a parity frame after N data frames, from 1 to 8, or 0 for "
      "none (default: the largest N that loses at most 0.05 % of the rows)",
      FIELD(uplink.parity), KNOWN_BY(UPLINK), 0, OPTION_NUMBER},
+    {"split", "WHEN", "auto=0 yes=1 no=2",
+     "for plan: add :split to the schema, so that a row may take several "
+     "packets: yes, no, or auto (default: auto, which adds it unless every "
+     "possible row fits at the slowest data rate)",
+     FIELD(uplink.split), KNOWN_BY(UPLINK), 0, OPTION_CHOICE},
+    {"release", "VERSION", "0.6=6 0.7=0",
+     "for plan: 0.6 proposes the schema of that release, without :split and "
+     ":silence, for sensors and recorders in the field (default: 0.7)",
+     FIELD(uplink.release), KNOWN_BY(UPLINK), 0, OPTION_CHOICE},
     {"sf", "N", NULL,
      "for plan: LoRa spreading factor at 125 kHz, from 7 to 12 (default: 10 "
-     "for payloads up to 11 bytes, 12 up to 51, 9 up to 115, otherwise 7)",
+     "for payloads up to 11 bytes, 12 up to 51, 9 up to 115, otherwise 7; in "
+     "us915, 9 up to 53 and 8 up to 125)",
      FIELD(uplink.spreading_factor), KNOWN_BY(UPLINK), 0, OPTION_COUNT},
     {"learn", "ROWS", NULL,
      "for plan: fit the prior to the first ROWS rows, and measure on up to "

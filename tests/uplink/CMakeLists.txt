@@ -18,3 +18,8 @@ if(TARGET reference_uplink_driver)
 endif()
 qres_test(long.uplink.warnings LABELS long:uplink TIMEOUT 3600
   COMMAND ${Python3_EXECUTABLE} tests/uplink/test_uplink_warnings.py --all)
+if(TARGET qres AND UNIX)
+  qres_test(uplink.plan GROUP slow
+    COMMAND ${Python3_EXECUTABLE} tests/uplink/test_uplink_plan.py
+            $<TARGET_FILE:qres> ${CMAKE_C_COMPILER})
+endif()

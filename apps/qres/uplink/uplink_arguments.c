@@ -43,11 +43,17 @@ enum exit_code uplink_argument_loss(const struct options *options,
 }
 
 enum exit_code uplink_argument_firmware(const struct options *options,
+                                        const struct uplink_schema *schema,
                                         size_t column_count,
                                         struct planner_firmware *firmware) {
-    *firmware = (struct planner_firmware){.payload = options->uplink.payload,
-                                          .wait = options->uplink.wait,
-                                          .ring = options->uplink.ring};
+    const struct uplink_options *uplink = &options->uplink;
+
+    *firmware = (struct planner_firmware){
+        .payload = uplink->payload,
+        .rates =
+            uplink->rates != OPTION_NOT_GIVEN ? uplink->rates : firmware->rates,
+        .wait = uplink->wait,
+        .ring = uplink->ring};
     if (firmware->payload < PLANNER_PAYLOAD_MIN) {
         return say_usage(
             "uplink", "invalid --payload value '%u': expected %d to %d",
@@ -61,7 +67,38 @@ enum exit_code uplink_argument_firmware(const struct options *options,
                          firmware->ring, RING_PER_COLUMN * column_count,
                          RING_PER_COLUMN);
     }
+    if (uplink->wait == OPTION_NOT_GIVEN) {
+        firmware->wait = schema != NULL ? planner_stated_wait(schema, firmware)
+                                        : PLANNER_WAIT_MAX;
+    }
     return EXIT_CODE_DONE;
+}
+
+void uplink_say_silence(const struct uplink_schema *schema,
+                        struct planner_firmware firmware) {
+    double stated_ns = (double)schema->silence_ns;
+    char stated[PLANNER_PERIOD_SIZE];
+    char needed[PLANNER_PERIOD_SIZE] = "over 31d";
+    char remedy[32] = "check --region";
+    double silence_ns;
+
+    firmware.wait = planner_effective_wait(schema, &firmware);
+    silence_ns = planner_silence_ns(schema, &firmware);
+    if (stated_ns == 0 || silence_ns <= stated_ns) {
+        return;
+    }
+    planner_period_write(schema->silence_ns, stated);
+    if (planner_silence_round(silence_ns) != 0) {
+        planner_period_write(planner_silence_round(silence_ns), needed);
+    }
+    firmware.wait = planner_stated_wait(schema, &firmware);
+    if (planner_silence_ns(schema, &firmware) <= stated_ns) {
+        (void)snprintf(remedy, sizeof remedy, "use --wait %u", firmware.wait);
+    }
+    say("warning: the schema states :silence=%s, but this sensor can be silent "
+        "for %s, so qresd may report it offline by mistake; %s, or state the "
+        "longer silence",
+        stated, needed, remedy);
 }
 
 static const char *file_name(const struct options *options) {

@@ -9,16 +9,27 @@
 #include "options.h"
 #include "planner.h"
 
+#define UPLINK_SPLIT_ADVICE                                                    \
+    "add :split to the schema, as in '60s+3:split temp', and define "          \
+    "QRES_UPLINK_SPLIT as 1 in the firmware"
+
 /* Parses --schema, which must be present. */
 enum exit_code uplink_argument_schema(const struct options *options,
                                       struct uplink_schema *schema);
 /* Without --loss, `loss` keeps its value. */
 enum exit_code uplink_argument_loss(const struct options *options,
                                     double *loss);
-/* Reads --payload, --wait and --ring. */
+/*
+ * Reads --payload, --wait, --ring and --region. `schema` may be NULL. Without
+ * --region, `firmware->rates` keeps its value.
+ */
 enum exit_code uplink_argument_firmware(const struct options *options,
+                                        const struct uplink_schema *schema,
                                         size_t column_count,
                                         struct planner_firmware *firmware);
+/* Warns if the firmware can be silent for longer than its schema states. */
+void uplink_say_silence(const struct uplink_schema *schema,
+                        struct planner_firmware firmware);
 /*
  * Reads the operand FILE into a zeroed table, with the columns of `schema`
  * unless that is NULL. Free the table in either case.

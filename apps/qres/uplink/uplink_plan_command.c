@@ -25,6 +25,11 @@ static enum exit_code read_schema(const struct options *options,
                          "remove it, or remove --%s",
                          options->period != NULL ? "period" : "step");
     }
+    if (options->uplink.split != PLANNER_SPLIT_AUTO ||
+        options->uplink.release != 0) {
+        return say_usage("uplink", "--split and --release apply to a proposed "
+                                   "schema; remove them, or remove --schema");
+    }
     request->schema = schema;
     return uplink_argument_schema(options, schema);
 }
@@ -32,6 +37,9 @@ static enum exit_code read_schema(const struct options *options,
 static enum exit_code read_request(const struct options *options,
                                    struct planner_request *request) {
     const struct uplink_options *uplink = &options->uplink;
+    unsigned rates = uplink->rates != OPTION_NOT_GIVEN
+                         ? uplink->rates
+                         : PLANNER_RATE_SF12 | PLANNER_RATE_SF10;
 
     *request = (struct planner_request){
         .steps = uplink->step,
@@ -41,9 +49,13 @@ static enum exit_code read_request(const struct options *options,
         .fit_rows = options->learn,
         .group = uplink->parity != OPTION_NOT_GIVEN ? uplink->parity
                                                     : PLANNER_ANY_GROUP,
-        .spreading_factor = uplink->spreading_factor != 0
-                                ? uplink->spreading_factor
-                                : planner_spreading_factor(uplink->payload),
+        .split = uplink->release != 0 ? PLANNER_SPLIT_NO : uplink->split,
+        .states_silence = uplink->release == 0,
+        .firmware = {.rates = rates},
+        .spreading_factor =
+            uplink->spreading_factor != 0
+                ? uplink->spreading_factor
+                : planner_spreading_factor(uplink->payload, rates),
         .loss = DEFAULT_LOSS,
         .burst = uplink->burst != 0 ? uplink->burst : DEFAULT_BURST,
         .trials = uplink->trials,
@@ -53,6 +65,10 @@ static enum exit_code read_request(const struct options *options,
                          "invalid --period value '%s': expected 1ms to 31d, "
                          "such as 30s or 10m",
                          options->period);
+    }
+    if (uplink->release != 0 && uplink->split == PLANNER_SPLIT_YES) {
+        return say_usage("uplink", "release 0.6 cannot split rows; remove "
+                                   "--release or --split");
     }
     if (request->spreading_factor < PLANNER_SPREADING_MIN ||
         request->spreading_factor > PLANNER_SPREADING_MAX) {
@@ -106,6 +122,7 @@ static enum exit_code make_plan(const struct options *options,
     } else if (!options->quiet) {
         plan_report_text(&report);
     }
+    plan_report_warn(&report);
     wrong_rows = plan.outcomes[PLANNER_UPLINK].wrong_rows +
                  plan.outcomes[PLANNER_UPLINK_PARITY].wrong_rows;
     if (wrong_rows != 0) {
@@ -130,8 +147,8 @@ enum exit_code run_uplink_plan(const struct options *options) {
         code = uplink_argument_table(options, request.schema, &table);
     }
     if (code == EXIT_CODE_DONE) {
-        code = uplink_argument_firmware(options, table.column_count,
-                                        &request.firmware);
+        code = uplink_argument_firmware(options, request.schema,
+                                        table.column_count, &request.firmware);
     }
     if (code == EXIT_CODE_DONE) {
         code = choose_period(options, &table, &request);

@@ -11,17 +11,21 @@
 #include <string.h>
 
 #include "base_json.h"
-#include "say.h"
+#include "uplink_arguments.h"
 
 #define LINE_WIDTH    79
 #define DAY_S         86400
 #define DURATION_SIZE 24
-#define RING_UNIT     64 /* bytes, to which a proposed ring is rounded up */
-#define ROOM_MIN      8  /* of QRES_UPLINK_ROOM */
+#define RANGE_SIZE    48
+#define ROOM_MIN      8 /* of QRES_UPLINK_ROOM */
 
 #define BUSY_FRAMES     0.9 /* per row */
 #define HOLD_HEARTBEATS 4.5 /* three may be lost, and the clock slow */
 #define SHORT_WAIT      64  /* from here on, a hold gains little */
+
+/* A dead sensor is reported within these (spec/uplink.md 7.8). */
+#define DEAD_SILENCES 3
+#define DEAD_MIN_S    90
 
 static const struct {
     const char *key;
@@ -48,21 +52,14 @@ static unsigned at_least(unsigned value, unsigned least) {
 static struct sender_limits find_limits(const struct plan_report *report) {
     const struct planner_firmware *firmware = &report->request->firmware;
     unsigned count = (unsigned)report->plan->schema.column_count;
-    unsigned needed = planner_plan_outcome(report->plan)->ring_needed;
-    struct sender_limits limits = {
-        .columns = at_least(count, PLANNER_DEFAULT_COLUMNS),
-        .ring = at_least((needed + RING_UNIT - 1) / RING_UNIT * RING_UNIT,
-                         PLANNER_DEFAULT_RING),
-        .room = at_least(firmware->payload, ROOM_MIN)};
 
-    if (firmware->ring != 0) {
-        /* The header requires a ring that suits QRES_UPLINK_COLUMNS. */
-        limits.ring = firmware->ring;
-        limits.columns = count;
-    }
-    limits.ring =
-        limits.ring < PLANNER_RING_MAX ? limits.ring : PLANNER_RING_MAX;
-    return limits;
+    /* The header requires a ring that suits QRES_UPLINK_COLUMNS. */
+    return (struct sender_limits){
+        .columns = firmware->ring != 0
+                       ? count
+                       : at_least(count, PLANNER_DEFAULT_COLUMNS),
+        .ring = report->plan->ring,
+        .room = at_least(firmware->payload, ROOM_MIN)};
 }
 
 static double period_s(const struct plan_report *report) {
@@ -70,17 +67,38 @@ static double period_s(const struct plan_report *report) {
 }
 
 static double heartbeat_s(const struct plan_report *report) {
-    return (report->request->firmware.wait + 1) * period_s(report);
+    return (report->plan->firmware.wait + 1) * period_s(report);
 }
 
 static double hold_minutes(const struct plan_report *report) {
     return ceil(HOLD_HEARTBEATS * heartbeat_s(report) / 60);
 }
 
-/* Frames do not reveal the wait, so qresd needs a setting to benefit. */
+/* Unless the schema states the silence, qresd needs a setting to benefit. */
 static bool has_short_heartbeat(const struct plan_report *report) {
-    return report->plan->firmware.has_bounds &&
-           report->request->firmware.wait < SHORT_WAIT;
+    return report->plan->schema.silence_ns == 0 &&
+           report->plan->firmware.has_bounds &&
+           report->plan->firmware.wait < SHORT_WAIT;
+}
+
+static struct planner_firmware built_firmware(const struct planner_plan *plan) {
+    struct planner_firmware firmware = plan->firmware;
+
+    firmware.ring = plan->ring;
+    return firmware;
+}
+
+/* The longest silence for any values, if the firmware had this wait. */
+static double silence_ns(const struct planner_plan *plan, unsigned wait) {
+    struct planner_firmware firmware = built_firmware(plan);
+
+    firmware.wait = wait;
+    firmware.wait = planner_effective_wait(&plan->schema, &firmware);
+    return planner_silence_ns(&plan->schema, &firmware);
+}
+
+static double dead_s(double stated_ns) {
+    return fmax(DEAD_SILENCES * stated_ns / 1e9, DEAD_MIN_S);
 }
 
 static double daily_airtime_s(const struct plan_report *report,
@@ -91,6 +109,11 @@ static double daily_airtime_s(const struct plan_report *report,
 
 static double step_of(const struct uplink_column *column) {
     return (double)column->multiplier / column->divisor;
+}
+
+/* In the units of the column. */
+static double value_of(const struct uplink_column *column, double integer) {
+    return integer * column->multiplier / column->divisor;
 }
 
 static size_t first_format(const struct plan_report *report) {
@@ -171,9 +194,12 @@ static void print_usage(const struct plan_report *report) {
     if (limits.room != PLANNER_DEFAULT_ROOM) {
         (void)printf("  #define QRES_UPLINK_ROOM %u\n", limits.room);
     }
+    if (report->plan->schema.splits) {
+        (void)printf("  #define QRES_UPLINK_SPLIT 1\n");
+    }
     (void)printf("  #include <qres_uplink.h>\n"
                  "  qres_uplink up = QRES_UPLINK(\"%s\", %u);\n",
-                 text, report->request->firmware.wait);
+                 text, report->plan->firmware.wait);
     if (report->plan->firmware.has_bounds) {
         print_bounds_usage(report->plan);
     }
@@ -211,21 +237,115 @@ static void print_column(const struct uplink_column *column,
     }
 }
 
-static void print_columns(const struct plan_report *report) {
-    const struct uplink_schema *schema = &report->plan->schema;
+static int find_name_width(const struct uplink_schema *schema) {
     unsigned width = sizeof "Column" - 1;
 
     for (size_t i = 0; i < schema->column_count; i++) {
         width = at_least((unsigned)strlen(schema->columns[i].name), width);
     }
-    width = width < 24 ? width : 24;
-    (void)printf("%-*s  %-18s %7s  %s\n", (int)width, "Column",
-                 "Integer to add", "Missing", "Values rounded");
+    return width < 24 ? (int)width : 24;
+}
+
+static void print_columns(const struct plan_report *report) {
+    const struct uplink_schema *schema = &report->plan->schema;
+    int width = find_name_width(schema);
+
+    (void)printf("%-*s  %-18s %7s  %s\n", width, "Column", "Integer to add",
+                 "Missing", "Values rounded");
     for (size_t i = 0; i < schema->column_count; i++) {
-        print_column(&schema->columns[i], &report->plan->roundings[i],
-                     (int)width);
+        print_column(&schema->columns[i], &report->plan->roundings[i], width);
     }
     (void)printf("\n");
+}
+
+static const char *format_range(const struct uplink_column *column, double low,
+                                double high, char out[RANGE_SIZE]) {
+    if (low <= -INT32_MAX && high >= INT32_MAX) {
+        return "any value";
+    }
+    (void)snprintf(out, RANGE_SIZE, "%.10g to %.10g", value_of(column, low),
+                   value_of(column, high));
+    return isnan(low) ? "none" : out;
+}
+
+static void print_fit(const struct planner_plan *plan,
+                      const struct planner_fit *fit) {
+    const char *rate =
+        fit->payload < plan->firmware.payload ? ", the slowest data rate" : "";
+    int width = find_name_width(&plan->schema);
+    char ranges[3][RANGE_SIZE];
+
+    if (fit->has_any_row || fit->margin == 0) {
+        print_paragraph("%s one packet of %u bytes%s.",
+                        fit->has_any_row ? "Every possible row fits"
+                                         : "No row is sure to fit",
+                        fit->payload, rate);
+        return;
+    }
+    print_paragraph("Values that fit one packet of %u bytes%s:", fit->payload,
+                    rate);
+    (void)printf("%-*s  %-19s  %-23s  %s\n", width, "Column", "In the sample",
+                 "All columns at once", "This column alone");
+    for (size_t i = 0; i < plan->schema.column_count; i++) {
+        const struct uplink_column *column = &plan->schema.columns[i];
+        const struct planner_rounding *sample = &plan->roundings[i];
+
+        (void)printf("%-*.*s  %-19s  %-23s  %s\n", width, width, column->name,
+                     format_range(column, sample->lowest,
+                                  sample->lowest + sample->range, ranges[0]),
+                     format_range(column, fit->together[i].low,
+                                  fit->together[i].high, ranges[1]),
+                     format_range(column, fit->alone[i].low, fit->alone[i].high,
+                                  ranges[2]));
+    }
+    print_paragraph("Larger rows, and rare ones near these limits, are %s.",
+                    plan->schema.splits ? "sent in several packets"
+                                        : "dropped");
+}
+
+static void print_limits(const struct planner_plan *plan) {
+    const struct planner_outcome *outcome = planner_plan_outcome(plan);
+    double stated_ns = (double)plan->schema.silence_ns;
+    unsigned shorter = (unsigned)outcome->longest_silence;
+    char durations[2][DURATION_SIZE];
+
+    (void)printf("\n");
+    if (plan->slow_fit.payload != plan->fit.payload &&
+        !plan->slow_fit.has_any_row) {
+        print_fit(plan, &plan->fit);
+    }
+    print_fit(plan, &plan->slow_fit);
+    (void)printf("\n");
+    if (stated_ns != 0) {
+        print_paragraph(
+            "The schema states a silence of at most %s%s. On a clean "
+            "link, qresd reports a dead sensor within %s.",
+            format_duration(stated_ns / 1e9, durations[0]),
+            plan->firmware.rates != 0
+                ? ", allowing for a duty cycle of 1 % at the "
+                  "slowest data rate of --region"
+                : "",
+            format_duration(dead_s(stated_ns), durations[1]));
+    } else {
+        int64_t rounded_ns =
+            planner_silence_round(silence_ns(plan, plan->firmware.wait));
+        char text[PLANNER_PERIOD_SIZE];
+
+        planner_period_write(rounded_ns, text);
+        print_paragraph("Without a stated silence, qresd guesses when the "
+                        "sensor is dead; %s%s.",
+                        rounded_ns != 0 ? "end the schema's first entry with "
+                                          ":silence="
+                                        : "a schema can state at most 31d",
+                        rounded_ns != 0 ? text : "");
+    }
+    if (2 * silence_ns(plan, shorter) <= stated_ns) {
+        print_paragraph(
+            "Planning with --wait %u shortens that to %s, and "
+            "adds little airtime.",
+            shorter,
+            format_duration(dead_s(silence_ns(plan, shorter)), durations[0]));
+    }
 }
 
 static void print_outcome(const struct plan_report *report, size_t format) {
@@ -300,7 +420,7 @@ static void print_silence(const struct plan_report *report) {
         print_paragraph("With the --series option above, qresd reports a dead "
                         "sensor after %s.",
                         format_duration(60 * hold_minutes(report), duration));
-    } else {
+    } else if (report->plan->schema.silence_ns == 0) {
         /* The quiet time of spec/uplink.md 7.8. */
         print_paragraph(
             "Warning: qresd reports a dead sensor only after about %s. For an "
@@ -407,6 +527,59 @@ void plan_report_text(const struct plan_report *report) {
     }
     print_advice(report);
     print_basis(report);
+    print_limits(report->plan);
+}
+
+/* ---- warnings ----------------------------------------------------------- */
+
+static void warn_of_margin(const struct plan_report *report) {
+    const struct planner_plan *plan = report->plan;
+    const struct planner_outcome *outcome = planner_plan_outcome(plan);
+    bool splits = plan->schema.splits;
+    /* Pieces at a rate that the plan does not measure are no news. */
+    const struct planner_fit *fit = splits ? &plan->fit : &plan->slow_fit;
+    char cause[160] = "no row is sure to fit";
+
+    if (fit->has_any_row || fit->margin >= PLANNER_THIN_MARGIN) {
+        return;
+    }
+    if (fit->margin != 0) {
+        (void)snprintf(cause, sizeof cause,
+                       "all columns at once may stray only %.2g times as far "
+                       "from the prior as in the sample",
+                       fit->margin);
+    }
+    if (splits) {
+        say("warning: thin margin at %u bytes: %s; larger rows are split, "
+            "which costs airtime (%.2g %% of the measured rows); a longer "
+            "sample, a larger --step or fewer --columns help",
+            fit->payload, cause, 100 * outcome->split_share);
+        return;
+    }
+    say("warning: thin margin at %u bytes%s: %s; larger rows are dropped, so "
+        "%s",
+        fit->payload,
+        fit->payload < plan->firmware.payload
+            ? ", to which the network can lower the payload (see --region)"
+            : "",
+        cause,
+        report->request->schema != NULL ? UPLINK_SPLIT_ADVICE
+        : report->request->states_silence
+            ? "plan with --split yes"
+            : "update the firmware, and plan without --release");
+}
+
+void plan_report_warn(const struct plan_report *report) {
+    const struct planner_plan *plan = report->plan;
+
+    (void)fflush(stdout);
+    warn_of_margin(report);
+    uplink_say_silence(&plan->schema, built_firmware(plan));
+    if (report->request->schema == NULL && report->request->states_silence &&
+        plan->schema.silence_ns == 0) {
+        say("warning: the sensor can be silent for over 31 days, which a "
+            "schema cannot state; use a shorter --wait");
+    }
 }
 
 /* ---- JSON --------------------------------------------------------------- */
@@ -430,6 +603,33 @@ static void write_columns(struct json *json, const struct plan_report *report) {
         json_close(json, '}');
     }
     json_close(json, ']');
+}
+
+static void write_range(struct json *json, const char *key,
+                        const struct uplink_column *column,
+                        struct planner_range range) {
+    json_open_compact(json, key, '[');
+    json_exact(json, NULL, value_of(column, range.low));
+    json_exact(json, NULL, value_of(column, range.high));
+    json_close(json, ']');
+}
+
+static void write_fit(struct json *json, const char *key,
+                      const struct uplink_schema *schema,
+                      const struct planner_fit *fit) {
+    json_open(json, key, '{');
+    json_count(json, "payload", fit->payload);
+    json_bool(json, "any_row", fit->has_any_row);
+    json_approximate(json, "margin", fit->margin);
+    json_open(json, "ranges", '[');
+    for (size_t i = 0; i < schema->column_count && fit->margin != 0; i++) {
+        json_open_compact(json, NULL, '{');
+        write_range(json, "together", &schema->columns[i], fit->together[i]);
+        write_range(json, "alone", &schema->columns[i], fit->alone[i]);
+        json_close(json, '}');
+    }
+    json_close(json, ']');
+    json_close(json, '}');
 }
 
 static void write_delivery(struct json *json, const char *key,
@@ -464,6 +664,7 @@ static void write_outcome(struct json *json, const struct plan_report *report,
                          (double)outcome->longest_silence * period_s(report));
         json_approximate(json, "peak_duty_cycle", outcome->peak_duty_cycle);
         json_approximate(json, "dropped", outcome->dropped_share);
+        json_approximate(json, "split", outcome->split_share);
         json_count(json, "simulated_rows", outcome->simulated_rows);
         json_count(json, "wrong_rows", outcome->wrong_rows);
     }
@@ -480,12 +681,16 @@ void plan_report_json(const struct plan_report *report) {
     json_text(&json, "schema", plan->schema.text);
     json_exact(&json, "period_s", period_s(report));
     json_count(&json, "parity", plan->schema.group);
-    json_count(&json, "wait", request->firmware.wait);
+    json_count(&json, "wait", plan->firmware.wait);
     json_open_compact(&json, "defines", '{');
     json_count(&json, "QRES_UPLINK_COLUMNS", limits.columns);
     json_count(&json, "QRES_UPLINK_RING", limits.ring);
     json_count(&json, "QRES_UPLINK_ROOM", limits.room);
+    if (plan->schema.splits) {
+        json_count(&json, "QRES_UPLINK_SPLIT", 1);
+    }
     json_close(&json, '}');
+    json_exact(&json, "silence_s", silence_ns(plan, plan->firmware.wait) / 1e9);
     json_count(&json, "payload", request->firmware.payload);
     json_count(&json, "spreading_factor", request->spreading_factor);
     json_exact(&json, "loss", request->loss);
@@ -496,6 +701,8 @@ void plan_report_json(const struct plan_report *report) {
     json_count(&json, "measured_rows", plan->measured_rows);
     json_count(&json, "irregular_intervals", report->table->irregular_count);
     write_columns(&json, report);
+    write_fit(&json, "fit", &plan->schema, &plan->fit);
+    write_fit(&json, "slowest_fit", &plan->schema, &plan->slow_fit);
     json_open(&json, "formats", '{');
     for (size_t i = 0; i < PLANNER_FORMAT_COUNT; i++) {
         write_outcome(&json, report, i);

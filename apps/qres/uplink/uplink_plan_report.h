@@ -16,5 +16,7 @@ struct plan_report {
 
 void plan_report_text(const struct plan_report *report);
 void plan_report_json(const struct plan_report *report);
+/* Prints on standard error what the user must act on. */
+void plan_report_warn(const struct plan_report *report);
 
 #endif

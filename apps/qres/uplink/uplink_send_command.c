@@ -159,9 +159,9 @@ static enum exit_code run_sensor(const struct options *options,
         return EXIT_CODE_IO;
     }
     if (counts.dropped_rows != 0) {
-        say("rows dropped because they do not fit in %u bytes: %" PRIu64
-            "; raise --payload, or use a schema from `qres uplink plan`",
-            sensor->firmware.payload, counts.dropped_rows);
+        say("rows dropped because they do not fit in %u bytes: %" PRIu64 "; %s",
+            sensor->firmware.payload, counts.dropped_rows,
+            sensor->schema->splits ? "raise --payload" : UPLINK_SPLIT_ADVICE);
         return EXIT_CODE_NO;
     }
     return EXIT_CODE_DONE;
@@ -184,7 +184,7 @@ enum exit_code run_uplink_send(const struct options *options) {
         code = uplink_argument_loss(options, &loss);
     }
     if (code == EXIT_CODE_DONE) {
-        code = uplink_argument_firmware(options, schema.column_count,
+        code = uplink_argument_firmware(options, &schema, schema.column_count,
                                         &sensor.firmware);
     }
     if (code == EXIT_CODE_DONE &&
@@ -199,6 +199,7 @@ enum exit_code run_uplink_send(const struct options *options) {
         code = open_output(options, schema.period_ns, &output);
     }
     if (code == EXIT_CODE_DONE) {
+        uplink_say_silence(&schema, sensor.firmware);
         planner_link_init(&sensor.link, loss, options->uplink.burst,
                           options->seed);
         code = run_sensor(options, &sensor, &table);

@@ -12,6 +12,11 @@
 #define MEASURED_ROWS_MAX 20000
 #define TRIAL_FRAMES      20000   /* in all trials, by default */
 #define TRIAL_ROWS        1000000 /* or until so many rows have been sent */
+#define RING_UNIT         64 /* bytes, to which a proposed ring is rounded up */
+
+/* With more columns, a smaller reach could make a row exceed any frame. */
+#define SPLIT_COLUMN_COUNT 30
+#define SPLIT_REACH_MIN    12
 
 struct evaluation {
     const struct planner_request *request;
@@ -95,6 +100,8 @@ static int evaluate(const struct evaluation *evaluation,
             .independent = summarise(&independent),
             .bursts = summarise(&bursts),
             .dropped_share = dropped_share,
+            .split_share =
+                (double)replay.split_count / (double)replay.row_count,
             .simulated_rows = independent.rows,
             .wrong_rows = independent.wrong_rows + bursts.wrong_rows,
             .ring_needed = replay.ring_needed,
@@ -106,18 +113,28 @@ static int evaluate(const struct evaluation *evaluation,
     return result;
 }
 
-static int evaluate_group(const struct evaluation *evaluation,
-                          struct uplink_schema *schema, unsigned group,
-                          double limit, struct planner_outcome *outcome) {
+static int set_group(const struct evaluation *evaluation,
+                     struct uplink_schema *schema, unsigned group) {
+    const struct planner_request *request = evaluation->request;
     int result = QRES_OK;
 
     /* A given text is kept as it is, because its hash identifies it. */
-    if (schema->group != group) {
+    if (schema->group != group || request->schema == NULL) {
         schema->group = (uint8_t)group;
+        if (request->schema == NULL && request->states_silence) {
+            schema->silence_ns = planner_silence_round(
+                planner_silence_ns(schema, evaluation->firmware));
+        }
         result = planner_schema_write(schema, evaluation->fault);
     }
-    return result == QRES_OK ? evaluate(evaluation, schema, limit, outcome)
-                             : result;
+    return result;
+}
+
+static int evaluate_group(const struct evaluation *evaluation,
+                          struct uplink_schema *schema, unsigned group,
+                          double limit, struct planner_outcome *outcome) {
+    RETURN_IF_ERROR(set_group(evaluation, schema, group));
+    return evaluate(evaluation, schema, limit, outcome);
 }
 
 /* Sets the largest group that meets the target, or else a group of 1. */
@@ -138,6 +155,30 @@ static int choose_group(const struct evaluation *evaluation,
     return result;
 }
 
+static unsigned choose_ring(const struct planner_request *request,
+                            const struct planner_outcome *outcome) {
+    unsigned ring =
+        (outcome->ring_needed + RING_UNIT - 1) / RING_UNIT * RING_UNIT;
+
+    ring = ring > PLANNER_DEFAULT_RING ? ring : PLANNER_DEFAULT_RING;
+    return request->firmware.ring != 0 ? request->firmware.ring
+           : ring < PLANNER_RING_MAX   ? ring
+                                       : PLANNER_RING_MAX;
+}
+
+/*
+ * A wait that could never end would change no frame. The shorter one keeps the
+ * silence even if the firmware gets a larger ring or payload.
+ */
+static void shorten_wait(const struct planner_request *request,
+                         const struct uplink_schema *plain,
+                         struct planner_plan *plan) {
+    struct planner_firmware built = plan->firmware;
+
+    built.ring = choose_ring(request, &plan->outcomes[PLANNER_UPLINK]);
+    plan->firmware.wait = planner_effective_wait(plain, &built);
+}
+
 static int evaluate_uplinks(const struct evaluation *evaluation,
                             struct planner_plan *plan) {
     const struct planner_request *request = evaluation->request;
@@ -147,20 +188,26 @@ static int evaluate_uplinks(const struct evaluation *evaluation,
     int result = evaluate_group(evaluation, &plain, 0, 1,
                                 &plan->outcomes[PLANNER_UPLINK]);
 
+    if (request->schema == NULL && request->states_silence) {
+        shorten_wait(request, &plain, plan);
+    }
     if (result == QRES_OK && request->group == PLANNER_ANY_GROUP &&
         request->schema == NULL && request->loss > PLANNER_LOSS_TARGET) {
         result = choose_group(evaluation, plan);
     } else if (result == QRES_OK && group != 0) {
         result = evaluate_group(evaluation, &plan->schema, group, 1,
                                 &plan->outcomes[PLANNER_UPLINK_PARITY]);
-    } else {
-        plan->schema = plain;
+    } else if (result == QRES_OK) {
+        result = set_group(evaluation, &plan->schema, 0);
     }
+    plan->ring = choose_ring(request, planner_plan_outcome(plan));
     if (result == QRES_OK && planner_plan_outcome(plan)->cost.bytes == 0) {
         return fault_set(evaluation->fault, QRES_E_ARG,
-                         "no row fits in %u bytes; raise --payload, select "
+                         "no row fits in %u bytes; %s, raise --payload, select "
                          "fewer --columns or use a larger --step",
-                         request->firmware.payload);
+                         request->firmware.payload,
+                         request->schema != NULL ? "add :split to the schema"
+                                                 : "plan with --split yes");
     }
     return result;
 }
@@ -207,6 +254,24 @@ static int propose_columns(struct uplink_schema *schema,
     return planner_steps_parse(request->steps, table, schema, fault);
 }
 
+/* The group is not known yet, so its sequence number is allowed for. */
+static void choose_split(const struct planner_request *request,
+                         struct uplink_schema *schema) {
+    unsigned payload = planner_least_payload(&request->firmware) - 1;
+
+    schema->splits = request->split == PLANNER_SPLIT_AUTO
+                         ? !planner_fits_any_row(schema, payload)
+                         : request->split == PLANNER_SPLIT_YES;
+    for (size_t i = 0; i < schema->column_count; i++) {
+        int32_t *reach = &schema->columns[i].prior.reach;
+
+        if (schema->splits && schema->column_count > SPLIT_COLUMN_COUNT &&
+            *reach < SPLIT_REACH_MIN) {
+            *reach = SPLIT_REACH_MIN;
+        }
+    }
+}
+
 static void split_rows(struct planner_plan *plan, size_t count,
                        const struct planner_request *request) {
     size_t first = request->fit_rows;
@@ -250,6 +315,7 @@ int planner_plan_make(struct planner_plan *plan,
         rows.count = plan->fitted_rows;
         result =
             planner_prior_fit(&plan->schema, &rows, &plan->firmware, fault);
+        choose_split(request, &plan->schema);
     }
     if (result == QRES_OK) {
         const struct evaluation evaluation = {
@@ -261,6 +327,13 @@ int planner_plan_make(struct planner_plan *plan,
 
         evaluate_fixed(request, plan);
         result = evaluate_uplinks(&evaluation, plan);
+    }
+    if (result == QRES_OK) {
+        planner_fit_find(&plan->schema, plan->roundings, plan->firmware.payload,
+                         &plan->fit);
+        planner_fit_find(&plan->schema, plan->roundings,
+                         planner_least_payload(&plan->firmware),
+                         &plan->slow_fit);
     }
     free(rows.values);
     return fault_code(fault, result);

@@ -27,9 +27,16 @@
 #define PLANNER_DEFAULT_ROOM    51
 #define PLANNER_RING_MAX        30000
 #define PLANNER_PAYLOAD_MIN     5
+#define PLANNER_WAIT_MAX        255
+
+/* The slowest data rates of LoRaWAN's regions, and their payload sizes. */
+enum { PLANNER_RATE_SF12 = 1, PLANNER_RATE_SF10 = 2 };
+#define PLANNER_SF12_PAYLOAD 51
+#define PLANNER_SF10_PAYLOAD 11
 
 struct planner_firmware {
     unsigned payload; /* the room of each poll, in bytes */
+    unsigned rates;   /* that the network may impose; 0: not LoRaWAN */
     unsigned wait;    /* periods */
     unsigned ring;    /* QRES_UPLINK_RING; 0: PLANNER_RING_MAX */
     bool has_bounds;
@@ -114,8 +121,44 @@ struct planner_rounding {
     size_t excess_count; /* of the missing values: too large for 32 bits */
     size_t rounded_count;
     double max_error;
+    double lowest;  /* the smallest integer; NaN if all values are missing */
     uint32_t range; /* the largest integer minus the smallest */
 };
+
+/* ==== Planner limits (planner_limits.c) =================================== */
+
+/* What holds for any values, not only a sample's. Spec: spec/uplink.md 5.5. */
+
+#define PLANNER_THIN_MARGIN 10
+
+struct planner_range {
+    int32_t low;
+    int32_t high;
+};
+
+/* The rows that fit one packet. */
+struct planner_fit {
+    unsigned payload;
+    bool has_any_row;
+    /* `together` in units of the sample's spread; 0: no row is sure to fit. */
+    double margin;
+    struct planner_range together[UPLINK_COLUMN_COUNT_MAX];
+    /* While the other columns are at their centres. */
+    struct planner_range alone[UPLINK_COLUMN_COUNT_MAX];
+};
+
+/*
+ * The longest time between two data frames, as the wait and the radio limit it.
+ * Without `:split`, it assumes that the rows fit.
+ */
+double planner_silence_ns(const struct uplink_schema *schema,
+                          const struct planner_firmware *firmware);
+/* The wait, or less if the ring or a packet is always full before it ends. */
+unsigned planner_effective_wait(const struct uplink_schema *schema,
+                                const struct planner_firmware *firmware);
+/* The longest wait that keeps the schema's silence, if it states one. */
+unsigned planner_stated_wait(const struct uplink_schema *schema,
+                             const struct planner_firmware *firmware);
 
 /* ==== Planner radio (planner_replay.c) ==================================== */
 
@@ -142,7 +185,7 @@ struct planner_delivery {
 };
 
 /* The factor at which a network usually limits payloads to this size. */
-unsigned planner_spreading_factor(unsigned payload_size);
+unsigned planner_spreading_factor(unsigned payload_size, unsigned rates);
 
 /* ==== Planner (planner.c) ================================================= */
 
@@ -155,6 +198,8 @@ unsigned planner_spreading_factor(unsigned payload_size);
 #define PLANNER_SPLIT_MIN   400    /* rows, to fit to one half only */
 #define PLANNER_ANY_GROUP   UINT32_MAX
 
+enum planner_split { PLANNER_SPLIT_AUTO, PLANNER_SPLIT_YES, PLANNER_SPLIT_NO };
+
 struct planner_request {
     const struct uplink_schema *schema; /* to evaluate; NULL: propose one */
     const char *steps;  /* see planner_steps_parse(); NULL: lossless */
@@ -162,6 +207,8 @@ struct planner_request {
     int64_t period_ns;  /* of a proposed schema */
     size_t fit_rows; /* that are not measured; 0: half, or none with `schema` */
     uint32_t group; /* or PLANNER_ANY_GROUP: the schema's, or as `loss` needs */
+    enum planner_split split; /* of a proposed schema */
+    bool states_silence;      /* likewise */
     struct planner_firmware firmware;
     unsigned spreading_factor;
     double loss;
@@ -186,6 +233,7 @@ struct planner_outcome {
     struct planner_delivery bursts;
     /* Of the uplink only: */
     double dropped_share; /* of rows that do not fit; part of the lost share */
+    double split_share;   /* of rows that are sent in pieces */
     uint64_t simulated_rows; /* for each kind of loss */
     uint64_t wrong_rows;
     unsigned ring_needed;
@@ -195,7 +243,11 @@ struct planner_outcome {
 
 struct planner_plan {
     struct uplink_schema schema;
-    struct planner_firmware firmware; /* of the request, with its bounds */
+    /* Of the request, with its bounds and a wait that enforces the silence. */
+    struct planner_firmware firmware;
+    unsigned ring; /* QRES_UPLINK_RING: as requested, or as the sample needs */
+    struct planner_fit fit;      /* at the requested payload size */
+    struct planner_fit slow_fit; /* at the slowest data rate */
     struct planner_rounding roundings[UPLINK_COLUMN_COUNT_MAX];
     size_t fitted_rows; /* from the start of the table; 0 with a given schema */
     size_t first_measured_row;
@@ -266,10 +318,16 @@ void planner_capture_free(struct planner_capture *capture);
 /* Writes schema texts. Spec: spec/uplink.md 1.1. */
 
 #define PLANNER_PERIOD_SIZE 32
+#define PLANNER_TIMING_SIZE 96
 #define PLANNER_NO_PRIOR    ((struct uplink_prior){.reach = 26, .scale = 12})
 
 /* Writes a period in the largest unit that divides it, such as "10m". */
 void planner_period_write(int64_t period_ns, char out[PLANNER_PERIOD_SIZE]);
+/* Writes a schema's first entry, such as "10m+3:split:silence=4h". */
+void planner_timing_write(const struct uplink_schema *schema,
+                          char out[PLANNER_TIMING_SIZE]);
+/* Rounds a silence up to what a schema can state. Returns 0 above 31 days. */
+int64_t planner_silence_round(double silence_ns);
 /* Parses a schema's period, or a number of seconds. Returns 0 if invalid. */
 int64_t planner_period_parse(const char *text);
 

@@ -44,12 +44,15 @@ double planner_airtime_ms(size_t payload_size, unsigned spreading_factor) {
     return ldexp(symbols, (int)spreading_factor) / BANDWIDTH_KHZ;
 }
 
-/* 11 bytes is the limit of US915 at SF10; the others are those of EU868. */
-unsigned planner_spreading_factor(unsigned payload_size) {
-    if (payload_size <= 11) {
+/* The limits are those of EU868, except for US915 and its 11 bytes. */
+unsigned planner_spreading_factor(unsigned payload_size, unsigned rates) {
+    if (payload_size <= PLANNER_SF10_PAYLOAD) {
         return 10;
     }
-    if (payload_size <= 51) {
+    if (rates == PLANNER_RATE_SF10) {
+        return payload_size <= 53 ? 9 : payload_size <= 125 ? 8 : 7;
+    }
+    if (payload_size <= PLANNER_SF12_PAYLOAD) {
         return 12;
     }
     return payload_size <= 115 ? 9 : 7;
@@ -154,9 +157,10 @@ struct recording {
     struct planner_sender *sender;
     size_t frame_count;
     size_t sent_count;
-    size_t end_row;  /* of the last data frame */
-    size_t last_row; /* after which a frame was last sent */
-    struct uplink_rows decoded;
+    size_t split_count;
+    size_t tail_groups; /* after the counted frames */
+    size_t end_row;     /* of the last data frame */
+    size_t last_row;    /* after which a frame was last sent */
 };
 
 /* Counting ends after a whole group, once all rows have been sent. */
@@ -164,12 +168,14 @@ static void count_frame(struct recording *recording, bool ends_group) {
     struct planner_replay *replay = recording->replay;
 
     recording->frame_count++;
+    recording->tail_groups += replay->frame_count != 0 && ends_group;
     if (replay->frame_count == 0 && ends_group &&
         recording->frame_count >= FRAME_COUNT_MIN &&
         recording->end_row >= replay->rows->count) {
         replay->frame_count = recording->frame_count;
         replay->row_count = recording->end_row;
         replay->sent_count = recording->sent_count;
+        replay->split_count = recording->split_count;
     }
 }
 
@@ -182,39 +188,39 @@ static int record_row(struct recording *recording, size_t row) {
     while (result == QRES_OK && (frame.size = planner_sender_poll(
                                      recording->sender, frame.bytes)) != 0) {
         struct qres_cell bytes = {frame.bytes, frame.size};
-        bool is_parity = uplink_is_parity(replay->schema, bytes);
+        struct planner_progress progress =
+            planner_sender_progress(recording->sender);
+        size_t sent_count = progress.end_row -
+                            (size_t)planner_sender_dropped(recording->sender);
         uint32_t hash;
-        bool is_data = !is_parity && !uplink_is_schema_frame(bytes, &hash);
 
-        if (is_data) {
-            result = uplink_decode(replay->schema, bytes, &recording->decoded);
-            recording->end_row = row + 1 - recording->decoded.age;
-            recording->sent_count += recording->decoded.count;
+        if (sent_count != recording->sent_count) {
+            recording->split_count +=
+                progress.has_pieces ? sent_count - recording->sent_count : 0;
+            recording->end_row = progress.end_row;
+            recording->sent_count = sent_count;
         }
         if (replay->frame_count == 0 &&
             row - recording->last_row > replay->longest_silence) {
             replay->longest_silence = row - recording->last_row;
         }
         recording->last_row = row;
-        count_frame(recording,
-                    is_parity || (is_data && replay->schema->group == 0));
-        if (result == QRES_OK) {
-            result = ARRAY_PUSH(&replay->frames, frame);
-        }
+        count_frame(recording, !progress.has_pieces &&
+                                   !progress.has_open_group &&
+                                   !uplink_is_schema_frame(bytes, &hash));
+        result = ARRAY_PUSH(&replay->frames, frame);
     }
     return result;
 }
 
 static bool is_recorded(const struct recording *recording, size_t row) {
     const struct planner_replay *replay = recording->replay;
-    size_t tail = (size_t)TAIL_GROUPS * (replay->schema->group + 1u);
     size_t patience = 2 * replay->rows->count + UPLINK_ROW_COUNT_MAX;
 
     if (row > recording->last_row + patience) {
         return true; /* no row fits */
     }
-    return replay->frame_count != 0 &&
-           recording->frame_count >= replay->frame_count + tail;
+    return recording->tail_groups >= TAIL_GROUPS;
 }
 
 int planner_replay_record(struct planner_replay *replay,

@@ -7,6 +7,7 @@
 #include "radio_uplink_private.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -68,13 +69,38 @@ int64_t planner_period_parse(const char *text) {
     struct uplink_schema schema;
     struct fault ignored = {0};
 
-    if (strlen(text) >= PLANNER_PERIOD_SIZE || strpbrk(text, " +") != NULL) {
+    if (strlen(text) >= PLANNER_PERIOD_SIZE || strpbrk(text, " +:") != NULL) {
         return 0;
     }
     (void)snprintf(whole, sizeof whole, "%s%s x", text, has_unit ? "" : "s");
     return uplink_schema_parse(whole, &schema, &ignored) == QRES_OK
                ? schema.period_ns
                : 0;
+}
+
+int64_t planner_silence_round(double silence_ns) {
+    /* A schema's numbers have 31 bits, too few for weeks in milliseconds. */
+    double unit_ns = silence_ns > 3600e9 ? 1e9 : 1;
+
+    return silence_ns <= 31 * 86400e9
+               ? (int64_t)(ceil(silence_ns / unit_ns) * unit_ns)
+               : 0;
+}
+
+void planner_timing_write(const struct uplink_schema *schema,
+                          char out[PLANNER_TIMING_SIZE]) {
+    const char group[] = {'+', (char)('0' + schema->group), '\0'};
+    char period[PLANNER_PERIOD_SIZE];
+    char silence[PLANNER_PERIOD_SIZE] = "";
+
+    planner_period_write(schema->period_ns, period);
+    if (schema->silence_ns != 0) {
+        planner_period_write(schema->silence_ns, silence);
+    }
+    (void)snprintf(out, PLANNER_TIMING_SIZE, "%s%s%s%s%s", period,
+                   schema->group != 0 ? group : "",
+                   schema->splits ? ":split" : "",
+                   schema->silence_ns != 0 ? ":silence=" : "", silence);
 }
 
 /* Omits the numbers at the end that have their default values. */
@@ -115,12 +141,8 @@ int planner_schema_write(struct uplink_schema *schema, struct fault *fault) {
     char text[(UPLINK_COLUMN_COUNT_MAX + 1) * ENTRY_SIZE];
     size_t size;
 
-    planner_period_write(schema->period_ns, text);
+    planner_timing_write(schema, text);
     size = strlen(text);
-    if (schema->group != 0) {
-        size += (size_t)snprintf(text + size, sizeof "+255", "+%u",
-                                 (unsigned)schema->group);
-    }
     for (size_t i = 0; i < schema->column_count; i++) {
         size += write_column(&schema->columns[i], text + size);
     }

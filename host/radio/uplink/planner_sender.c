@@ -12,6 +12,7 @@
 #define QRES_UPLINK_COLUMNS 32
 #define QRES_UPLINK_RING    30000
 #define QRES_UPLINK_ROOM    255
+#define QRES_UPLINK_SPLIT   1
 #include "bound_list.h"
 #include "planner.h"
 #include "qres_uplink.h"
@@ -121,6 +122,41 @@ uint64_t planner_sender_dropped(const struct planner_sender *sender) {
 
 unsigned planner_sender_ring_needed(const struct planner_sender *sender) {
     return sender->ring_needed;
+}
+
+struct planner_progress
+planner_sender_progress(const struct planner_sender *sender) {
+    const qres_uplink *up = &sender->up;
+
+    return (struct planner_progress){.end_row = up->number,
+                                     .has_pieces =
+                                         up->message_at < up->message_end,
+                                     .has_open_group = up->in_group != 0};
+}
+
+/* The bytes that have left the coder, and the narrowing of its interval. */
+static double count_bits(const struct qres_uplink_coder_ *coder) {
+    return 8.0 * coder->size + 32 - log2(coder->high - coder->low + 1.0);
+}
+
+void planner_column_bits(const struct uplink_prior *prior, int32_t value,
+                         size_t count, double *bits) {
+    struct qres_uplink_coder_ coder = {.high = UINT32_MAX};
+    struct qres_uplink_model_ model = {
+        .numbers = {[QRES_UPLINK_MEAN_] = (uint32_t)prior->reach,
+                    [QRES_UPLINK_D2_] = (uint32_t)prior->scale}};
+
+    for (size_t i = 0; i < count; i++) {
+        qres_uplink_cell_(&coder, &model, 0, (uint32_t)value);
+        bits[i] = count_bits(&coder);
+    }
+}
+
+double planner_number_bits(uint32_t number) {
+    struct qres_uplink_coder_ coder = {.high = UINT32_MAX};
+
+    qres_uplink_number_(&coder, number, QRES_UPLINK_PLAIN_ROW_, 0);
+    return count_bits(&coder);
 }
 
 void planner_link_init(struct planner_link *link, double loss, unsigned burst,

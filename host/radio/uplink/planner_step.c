@@ -249,6 +249,7 @@ static int round_column(const double *values,
                 fmax(rounding->max_error, fabs(values[i] - restored));
         }
     }
+    rounding->lowest = least <= most ? least : (double)NAN;
     rounding->range = (uint32_t)fmax(most - least, 0);
     return QRES_OK;
 }

@@ -674,6 +674,35 @@ uint64_t planner_sender_dropped(const struct planner_sender *sender);
 /* The smallest QRES_UPLINK_RING that would never have been full. */
 unsigned planner_sender_ring_needed(const struct planner_sender *sender);
 
+/* The state after a poll, in the current boot. */
+struct planner_progress {
+    uint32_t end_row;    /* the rows before it were sent or dropped */
+    bool has_pieces;     /* of the last frame that are still to be sent */
+    bool has_open_group; /* data frames whose parity frame is still to come */
+};
+
+struct planner_progress
+planner_sender_progress(const struct planner_sender *sender);
+
+/*
+ * The encoder's bits for a column that begins a frame with `value`, relative to
+ * its centre, and repeats it: bits[i] for i + 1 rows, up to `count`.
+ */
+void planner_column_bits(const struct uplink_prior *prior, int32_t value,
+                         size_t count, double *bits);
+/* The same for an age, or the high part of a row number. */
+double planner_number_bits(uint32_t number);
+
+/* ==== Planner limits (planner_limits.c) =================================== */
+
+/* The payload size at the slowest data rate. */
+unsigned planner_least_payload(const struct planner_firmware *firmware);
+bool planner_fits_any_row(const struct uplink_schema *schema, unsigned payload);
+/* `sample` has an element per column. */
+void planner_fit_find(const struct uplink_schema *schema,
+                      const struct planner_rounding *sample, unsigned payload,
+                      struct planner_fit *fit);
+
 /* ==== Planner table (planner_table.c) ===================================== */
 
 /* Whether the `size` bytes of `word` are the column's title or name. */
@@ -752,6 +781,7 @@ struct planner_replay {
     size_t frame_count; /* that are counted */
     size_t row_count;   /* that are counted */
     size_t sent_count;  /* of these; the sender dropped the others */
+    size_t split_count; /* of the sent ones, in pieces */
     unsigned ring_needed;
     size_t longest_silence; /* between counted frames, in periods */
 };
