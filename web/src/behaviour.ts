@@ -13,6 +13,8 @@ export interface Behaviour {
   hold_ms: number | null;
   seen_ms: number;
   is_overdue: boolean;
+  /** Its entity has moved to the stream of another unit. */
+  is_ended: boolean;
 }
 
 interface Answer {

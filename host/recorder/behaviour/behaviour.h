@@ -31,6 +31,7 @@ struct behaviour {
     bool has_heartbeat; /* it repeats an unchanged value at intervals */
     bool has_set_hold;  /* `hold_s` comes from a setting */
     bool is_exempt;     /* alerts=off */
+    bool is_ended; /* its entity has another unit now; implies `is_exempt` */
     bool is_unfiltered; /* alerts=all */
     bool has_bounds;    /* its device sends changes at once */
     int64_t interval_s; /* the usual step between readings; 0: unknown */

@@ -14,6 +14,7 @@
 #include "directories.h"
 #include "own_program.h"
 #include "recorder_source.h"
+#include "series_role.h"
 #include "wall_clock.h"
 
 #define SAVED_PREFIX     "saved\t"
@@ -139,6 +140,8 @@ void cadence_store_open(struct cadence_store *store, struct source_set *set) {
     }
     dir_list_close(&streams);
     name_table_free(&fed);
+    entity_review_stored(set->config.hook->behaviours,
+                         &set->config.hook->names);
 }
 
 /*
@@ -196,7 +199,9 @@ static void log_scan_failure(const char *reason) {
 
 static void on_scan_end(void *context, const struct child_result *result) {
     const struct cadence_store *store = context;
+    struct hook *hook = store->set->config.hook;
 
+    entity_review_stored(hook->behaviours, &hook->names);
     if (result->has_failed && !store->set->is_closed) {
         log_scan_failure(result->failure);
     }
@@ -299,10 +304,16 @@ static size_t collect_files(struct cadence_store *store, int64_t since_s) {
 
     for (size_t i = 0; i < store->set->count; i++) {
         const struct stream *stream = &store->set->sources[i].stream;
+        struct behaviour_table *table = stream->monitor.silence.behaviours;
         struct cadence_file file = {0};
 
-        if (stream->config.is_predictive || stream->cadence.is_restored ||
-            stream->cadence.last_s < since_s || stream->cadence.last_s == 0) {
+        if (table != NULL && table->has_unsaved_end &&
+            !store->set->sources[i].is_dropped) {
+            table->has_unsaved_end = false;
+        } else if (stream->config.is_predictive ||
+                   stream->cadence.is_restored ||
+                   stream->cadence.last_s < since_s ||
+                   stream->cadence.last_s == 0) {
             continue;
         }
         (void)snprintf(file.stream, sizeof file.stream, "%s",
@@ -372,9 +383,12 @@ static void start_save(struct cadence_store *store) {
 /* ---- life cycle --------------------------------------------------------- */
 
 void cadence_store_tick(struct cadence_store *store) {
+    struct hook *hook;
+
     if (store->set == NULL || store->set->is_closed) {
         return;
     }
+    hook = store->set->config.hook;
     if (++store->ticks == SCAN_TICK && store->unscanned.count != 0) {
         start_scan(store, store->start_s);
     }
@@ -383,6 +397,10 @@ void cadence_store_tick(struct cadence_store *store) {
     }
     if (store->ticks % BACKFILL_TICKS == 0) {
         scan_backfills(store);
+    }
+    if (store->move_count != hook->behaviours->move_count) {
+        store->move_count = hook->behaviours->move_count;
+        series_end_moved_alerts(&hook->alerts, hook->behaviours);
     }
     if (store->ticks % CLAIM_TICKS == 0) {
         withdraw_claimed(store->set);

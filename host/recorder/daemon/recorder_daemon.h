@@ -194,6 +194,7 @@ struct cadence_store {
     int64_t start_s;
     size_t device_count; /* that were restored */
     uint32_t ticks;
+    uint32_t move_count; /* of entities, when old alerts were last ended */
 
     struct string_array unscanned; /* streams */
     struct child *child;           /* or NULL */

@@ -98,6 +98,20 @@ static struct stream *find_restored_stream(struct source_set *set,
     return &source->stream;
 }
 
+/* The result of a query has the tags of an entity, but does not replace it. */
+static int put_derived(struct stream *stream, const struct row_batch *batch) {
+    struct behaviour_table *table = stream->monitor.silence.behaviours;
+    int result;
+
+    if (table == NULL) {
+        return QRES_E_MEMORY;
+    }
+    table->is_deriving = true;
+    result = stream_put_batch(stream, batch, qres_cell_of(""));
+    table->is_deriving = false;
+    return result;
+}
+
 static int buffer_call(struct inbox_call *call, const char *name,
                        const struct row_batch *batch, struct fault *fault) {
     bool is_restore = call->request[0] == INBOX_RESTORED_ROWS;
@@ -111,9 +125,9 @@ static int buffer_call(struct inbox_call *call, const char *name,
     if (stream->is_failing) {
         return fault_set(fault, QRES_E_IO, "%s", stream->failure.reason);
     }
-    RETURN_IF_ERROR(fault_code(
-        fault, is_restore ? stream_put_restored(stream, batch)
-                          : stream_put_batch(stream, batch, qres_cell_of(""))));
+    RETURN_IF_ERROR(fault_code(fault, is_restore
+                                          ? stream_put_restored(stream, batch)
+                                          : put_derived(stream, batch)));
     call->stream = stream;
     call->mark = stream_mark_input(stream);
     stream_flush(stream);

@@ -57,6 +57,7 @@ static void write_behaviour(const struct behaviour_table *table,
     json_integer(json, "seen_ms", found.seen_s * 1000);
     json_bool(json, "is_overdue",
               behaviour_is_overdue(&found, find_horizon(source, key)));
+    json_bool(json, "is_ended", found.is_ended);
     json_close(json, '}');
 }
 

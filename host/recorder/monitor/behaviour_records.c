@@ -16,6 +16,7 @@
 
 #define DEVICE_PREFIX  "device\t"
 #define QUIET_PREFIX   "quiet\t"
+#define ENDED_PREFIX   "ended\t"
 #define SERIES_PREFIX  "series\t"
 #define LOAD_ROW_COUNT 200000
 
@@ -95,9 +96,14 @@ static int put_habits(struct qres_buffer *text,
 static int put_device_lines(struct qres_buffer *text,
                             const struct behaviour_table *table,
                             const struct behaviour_entry *entry) {
+    unsigned ended_s = entity_ended_s(table, entry->device);
+
     RETURN_IF_ERROR(state_file_print(text, DEVICE_PREFIX));
     RETURN_IF_ERROR(
         put_escaped(text, name_table_at(&table->keys, entry->device)));
+    if (ended_s != 0) {
+        RETURN_IF_ERROR(state_file_print(text, ENDED_PREFIX "%u\n", ended_s));
+    }
     if (entry->quiet_s == 0) {
         return QRES_OK;
     }
@@ -178,6 +184,10 @@ static void merge_habits(struct behaviour_table *table, struct qres_cell field,
             entry->quiet_s = reader->quiet_s & INT32_MAX;
             entry->has_bounds = reader->has_bounds;
         }
+        if (reader != NULL && reader->ended_s != 0 &&
+            entity_place_claim(table, entry->device) != NULL) {
+            table->places.items[entry->device].ended_s = reader->ended_s;
+        }
         table->has_merged = true;
     }
 }
@@ -191,7 +201,12 @@ bool behaviour_reader_put(struct behaviour_reader *reader, const char *line) {
         reader->has_key =
             parse_escaped(line + strlen(DEVICE_PREFIX), reader->key,
                           sizeof reader->key, &reader->key_size);
-        reader->quiet_s = 0;
+        reader->quiet_s = reader->ended_s = 0;
+        return true;
+    }
+    if (strncmp(line, ENDED_PREFIX, strlen(ENDED_PREFIX)) == 0) {
+        reader->ended_s =
+            (uint32_t)strtoul(line + strlen(ENDED_PREFIX), NULL, 10);
         return true;
     }
     if (strncmp(line, QUIET_PREFIX, strlen(QUIET_PREFIX)) == 0) {

@@ -46,15 +46,8 @@ static uint32_t add_device(struct behaviour_table *table,
     return number < table->firsts.count ? number : NAME_NONE;
 }
 
-bool behaviour_is_entity(struct qres_cell key) {
-    struct series_key_reader reader;
-
-    return series_key_value(&reader, key, qres_cell_of("domain")).size != 0 &&
-           series_key_value(&reader, key, qres_cell_of("entity_id")).size != 0;
-}
-
 /* Statestream calls the value of a sensor `state`. */
-static bool is_measured(struct qres_cell field, struct qres_cell key) {
+static bool is_measured_field(struct qres_cell field, struct qres_cell key) {
     struct series_key_reader reader;
     struct qres_cell domain =
         series_key_value(&reader, key, qres_cell_of("domain"));
@@ -72,11 +65,11 @@ static uint8_t traits_of(struct qres_cell field, struct qres_cell key) {
     bool is_caption =
         field.size > 4 && memcmp(field.text + field.size - 4, "_str", 4) == 0;
 
-    if (!behaviour_is_entity(key)) {
+    if (!display_key_is_entity(key)) {
         return 0;
     }
     return (uint8_t)(TRAIT_ENTITY | (is_caption ? TRAIT_CAPTION : 0) |
-                     (is_measured(field, key) ? 0 : TRAIT_OPERATED));
+                     (is_measured_field(field, key) ? 0 : TRAIT_OPERATED));
 }
 
 uint32_t behaviour_table_add(struct behaviour_table *table,
@@ -103,6 +96,7 @@ uint32_t behaviour_table_add(struct behaviour_table *table,
         return NAME_NONE;
     }
     entry.habits.traits = traits_of(field, key);
+    table->has_entities |= entry.habits.traits != 0;
     entry.overrides = series_options_find(table->settings, table->state,
                                           table->stream, field, key)
                           .overrides;
@@ -161,14 +155,20 @@ struct behaviour behaviour_table_at(const struct behaviour_table *table,
                                     uint32_t number) {
     const struct behaviour_entry *entry;
     struct behaviour found;
+    uint32_t ended_s;
 
     if (table == NULL || number >= table->entries.count) {
         return (struct behaviour){0};
     }
     entry = &table->entries.items[number];
+    ended_s = entity_ended_s(table, entry->device);
     found = entry->habits.seen_s != 0
                 ? habits_judge(&entry->habits, entry->overrides)
                 : (struct behaviour){.is_exempt = entry->overrides.is_exempt};
+    if (ended_s != 0 && ended_s != ENTITY_APART) {
+        found.is_ended = found.is_exempt = true;
+        found.hold_s = 0;
+    }
     found.quiet_s = entry->quiet_s;
     found.has_bounds = entry->has_bounds;
     return found;
@@ -242,7 +242,9 @@ static struct behaviour_table take_content(struct behaviour_table *table) {
     *table = (struct behaviour_table){.settings = old.settings,
                                       .state = old.state,
                                       .stream = old.stream,
-                                      .budget = old.budget};
+                                      .budget = old.budget,
+                                      .set = old.set,
+                                      .has_unsaved_end = old.has_unsaved_end};
     old.budget = NULL;
     return old;
 }
@@ -279,6 +281,14 @@ void behaviour_table_sweep(struct behaviour_table *table) {
             table->entries.items[number].quiet_s = entry->quiet_s;
             table->entries.items[number].has_bounds = entry->has_bounds;
         }
+        if (number < table->entries.count && entry->device < old.places.count) {
+            struct entity_place *place =
+                entity_place_claim(table, table->entries.items[number].device);
+
+            if (place != NULL) {
+                *place = old.places.items[entry->device];
+            }
+        }
     }
     behaviour_table_free(&old);
 }
@@ -288,6 +298,7 @@ void behaviour_table_free(struct behaviour_table *table) {
 
     ARRAY_FREE(&old.entries);
     ARRAY_FREE(&old.firsts);
+    ARRAY_FREE(&old.places);
     name_table_free(&old.ids);
     name_table_free(&old.fields);
     name_table_free(&old.keys);
@@ -296,8 +307,8 @@ void behaviour_table_free(struct behaviour_table *table) {
 
 /* ---- all streams -------------------------------------------------------- */
 
-static struct behaviour_table *find_table(const struct behaviour_set *set,
-                                          const char *stream) {
+struct behaviour_table *behaviour_set_find(const struct behaviour_set *set,
+                                           const char *stream) {
     uint32_t number = set != NULL
                           ? name_table_find(&set->streams, qres_cell_of(stream))
                           : NAME_NONE;
@@ -307,7 +318,7 @@ static struct behaviour_table *find_table(const struct behaviour_set *set,
 
 struct behaviour_table *behaviour_set_claim(struct behaviour_set *set,
                                             const char *stream) {
-    struct behaviour_table *table = find_table(set, stream);
+    struct behaviour_table *table = behaviour_set_find(set, stream);
     size_t size = strlen(stream) + 1;
 
     if (set == NULL || table != NULL) {
@@ -322,14 +333,15 @@ struct behaviour_table *behaviour_set_claim(struct behaviour_set *set,
     *table = (struct behaviour_table){.settings = set->settings,
                                       .state = set->state,
                                       .stream = memcpy(table + 1, stream, size),
-                                      .budget = &set->budget};
+                                      .budget = &set->budget,
+                                      .set = set};
     set->tables.items[set->tables.count++] = table;
     return table;
 }
 
 struct behaviour behaviour_find(const struct behaviour_set *set,
                                 const char *stream, const char *label) {
-    return behaviour_table_find(find_table(set, stream), label);
+    return behaviour_table_find(behaviour_set_find(set, stream), label);
 }
 
 void behaviour_set_free(struct behaviour_set *set) {
@@ -339,4 +351,6 @@ void behaviour_set_free(struct behaviour_set *set) {
     }
     ARRAY_FREE(&set->tables);
     name_table_free(&set->streams);
+    name_table_free(&set->entity_ids);
+    ARRAY_FREE(&set->entities);
 }

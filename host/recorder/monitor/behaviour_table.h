@@ -11,7 +11,10 @@
 #include <stdint.h>
 
 #include "behaviour.h"
+#include "display_names.h"
 #include "store_row.h"
+
+struct row_check;
 
 /* ==== Behaviour table (behaviour_table.c) ================================= */
 
@@ -25,6 +28,14 @@ struct behaviour_entry {
     bool has_bounds : 1;
 };
 
+#define ENTITY_APART UINT32_MAX /* it neither ends nor ends other series */
+
+/* An entity in one stream. */
+struct entity_place {
+    uint32_t entity;  /* its number in the set + 1; or 0 */
+    uint32_t ended_s; /* a later row in another stream; 0 or ENTITY_APART */
+};
+
 /* Zeroed, with the first four filled in, is a start. Columns have no key. */
 struct behaviour_table {
     const struct settings *settings; /* or NULL */
@@ -36,14 +47,18 @@ struct behaviour_table {
     struct name_table ids; /* hashes of their labels */
     struct name_table fields;
     struct name_table keys;
-    struct name_table device_ids; /* numbered like the keys */
-    struct u32_array firsts;      /* likewise: the first entry of each */
-    bool has_merged; /* saved or stored history, since this was cleared */
+    struct name_table device_ids;      /* numbered like the keys */
+    struct u32_array firsts;           /* likewise: the first entry of each */
+    ARRAY(struct entity_place) places; /* likewise, but it may be shorter */
+    struct behaviour_set *set;         /* or NULL */
+    uint64_t scope; /* a hash of its database; 0: not known yet */
+    bool has_entities;
+    bool has_unsaved_end;
+    bool is_deriving; /* the current rows come from a query */
+    bool has_merged;  /* saved or stored history, since this was cleared */
     uint32_t backfill_count; /* values older than the history of their series */
 };
 
-/* Whether a device has the tags of Home Assistant. */
-bool behaviour_is_entity(struct qres_cell key);
 /* Finds or adds an entry. NAME_NONE without memory, or beyond the budget. */
 uint32_t behaviour_table_add(struct behaviour_table *table,
                              struct qres_cell field, struct qres_cell key);
@@ -80,6 +95,18 @@ void behaviour_table_free(struct behaviour_table *table);
 
 #define BEHAVIOUR_COLUMN_MAX 20000 /* added to the budget for tables */
 
+/* An entity in all streams of its database. */
+struct entity_track {
+    struct behaviour_table *table; /* of its newest row; or NULL */
+    int64_t time_ns;
+    uint32_t moved_s;
+    uint32_t move_count;          /* without a long pause */
+    char unit[DISPLAY_UNIT_SIZE]; /* if its rows have that as a field */
+    /* Before the changes that the rules have yet to follow; or NULL. */
+    const struct behaviour_table *origin;
+    char origin_unit[DISPLAY_UNIT_SIZE];
+};
+
 /* Of a recorder. Zeroed, with the first three filled in, is a start. */
 struct behaviour_set {
     const struct settings *settings;
@@ -87,15 +114,47 @@ struct behaviour_set {
     struct series_budget budget;
     struct name_table streams;
     ARRAY(struct behaviour_table *) tables; /* numbered like the streams */
+    struct name_table entity_ids;
+    ARRAY(struct entity_track) entities; /* numbered like the ids */
+    uint32_t move_count; /* grows when a series of one may have ended */
 };
 
 /* Finds or adds a table. NULL without memory, or if `set` is NULL. */
 struct behaviour_table *behaviour_set_claim(struct behaviour_set *set,
                                             const char *stream);
-/* `set` may be NULL. */
+/* In these two, `set` may be NULL. */
+struct behaviour_table *behaviour_set_find(const struct behaviour_set *set,
+                                           const char *stream);
 struct behaviour behaviour_find(const struct behaviour_set *set,
                                 const char *stream, const char *label);
 void behaviour_set_free(struct behaviour_set *set);
+
+/* ==== Entity moves (entity_moves.c) ======================================= */
+
+/* Zeroed: the series does not belong to a known entity. */
+struct entity_view {
+    const struct entity_track *entity; /* or NULL; valid until the next row */
+    uint32_t ended_s;                  /* 0: the series has not ended */
+};
+
+static inline uint32_t entity_ended_s(const struct behaviour_table *table,
+                                      uint32_t device) {
+    return device < table->places.count ? table->places.items[device].ended_s
+                                        : 0;
+}
+
+/* NULL without memory. */
+struct entity_place *entity_place_claim(struct behaviour_table *table,
+                                        uint32_t device);
+/* Ends the entity's series in another stream or, if the row is older, these. */
+void entity_note_row(struct behaviour_table *table, uint32_t device,
+                     const struct row_check *check);
+/* The same for all tables, after saved or stored history was merged. */
+void entity_review_stored(struct behaviour_set *set,
+                          const struct display_names *names);
+/* `set` may be NULL. The label is that of a series or a device. */
+struct entity_view entity_find(const struct behaviour_set *set,
+                               const char *stream, const char *label);
 
 /* ==== Device outlook (device_outlook.c) =================================== */
 
@@ -143,6 +202,7 @@ struct behaviour_reader {
     bool has_key;
     bool has_bounds;
     uint32_t quiet_s;
+    uint32_t ended_s;
     size_t key_size;
     uint8_t key[SERIES_KEY_MAX];
 };

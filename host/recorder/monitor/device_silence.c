@@ -285,6 +285,9 @@ void device_silence_check_stream(struct device_silence *silence,
         whole->outlook = combine_outlooks(silence);
     } else if (table != NULL && (!whole->is_judged || table->has_merged)) {
         whole->outlook = device_outlook_find(table, UNTAGGED);
+        /* Its entities had too few rows for their cadences to be saved. */
+        whole->outlook.is_irregular |=
+            table->has_entities && silence->entries.count == 0;
         whole->is_judged = true;
         table->has_merged = false;
     }

@@ -57,6 +57,14 @@ void row_behaviour_put_series(const struct row_check *check,
             learn_value(check, table, *entry - 1, time_s, &field->value);
         }
     }
+    if (count != 0 && table->has_entities && slots[numbers[0]].behaviour != 0) {
+        const struct behaviour_entry *first =
+            &table->entries.items[slots[numbers[0]].behaviour - 1];
+
+        if ((first->habits.traits & TRAIT_ENTITY) != 0) {
+            entity_note_row(table, first->device, check);
+        }
+    }
 }
 
 void row_behaviour_put_cell(const struct row_check *check,

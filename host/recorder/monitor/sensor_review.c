@@ -96,7 +96,7 @@ static struct behaviour find_behaviour(struct sensor_review *review,
     sensor->is_held =
         found.reporting == REPORTING_ON_CHANGE ||
         (found.seen_s == 0 && !is_table &&
-         behaviour_is_entity(name_table_at(&review->keys, sensor->device)));
+         display_key_is_entity(name_table_at(&review->keys, sensor->device)));
     return found;
 }
 

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "behaviour_table.h"
 #include "recorder_alerts.h"
 #include "wall_clock.h"
 
@@ -111,6 +112,7 @@ bool series_may_rest(const struct behaviour *behaviour, double value,
 struct exemption_sweep {
     struct alert_store *store;
     const struct settings *settings;
+    const struct behaviour_set *moved; /* if not NULL, it decides instead */
 };
 
 static bool is_field_exempt(const struct exemption_sweep *sweep,
@@ -118,6 +120,17 @@ static bool is_field_exempt(const struct exemption_sweep *sweep,
     struct qres_cell key =
         qres_cell_of(incident_find_device(alert->key.series));
 
+    if (sweep->moved != NULL) {
+        const struct behaviour_table *table =
+            behaviour_set_find(sweep->moved, alert->key.stream);
+
+        /* A stream with one device has the incident in place of that device. */
+        return key.size == 0 && table != NULL && table->keys.count == 1
+                   ? behaviour_table_at(table, 0).is_ended
+                   : entity_find(sweep->moved, alert->key.stream,
+                                 alert->key.series)
+                             .ended_s != 0;
+    }
     if (key.size != 0) { /* without its braces */
         key = (struct qres_cell){key.text + 1, key.size - 2};
     }
@@ -156,10 +169,22 @@ static void release_exempt_incident(void *context, struct alert *alert) {
     alert->incident.is_exempt = true;
 }
 
+static void end_alerts(struct exemption_sweep *sweep) {
+    alert_list_visit_active(&sweep->store->list, end_exempt_finding, sweep);
+    alert_list_visit_active(&sweep->store->list, release_exempt_incident,
+                            sweep);
+}
+
 void series_end_exempt_alerts(struct alert_store *store,
                               const struct settings *settings) {
-    struct exemption_sweep sweep = {store, settings};
+    struct exemption_sweep sweep = {store, settings, NULL};
 
-    alert_list_visit_active(&store->list, end_exempt_finding, &sweep);
-    alert_list_visit_active(&store->list, release_exempt_incident, &sweep);
+    end_alerts(&sweep);
+}
+
+void series_end_moved_alerts(struct alert_store *store,
+                             const struct behaviour_set *behaviours) {
+    struct exemption_sweep sweep = {store, NULL, behaviours};
+
+    end_alerts(&sweep);
 }

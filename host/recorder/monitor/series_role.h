@@ -12,6 +12,7 @@
 #include "behaviour.h"
 
 struct alert_store;
+struct behaviour_set;
 
 enum alerting_role {
     ROLE_LEVEL,   /* such as a temperature; every detector applies */
@@ -36,5 +37,8 @@ bool series_may_rest(const struct behaviour *behaviour, double value,
 /* Ends the restored alerts of series and devices that have alerts=off. */
 void series_end_exempt_alerts(struct alert_store *store,
                               const struct settings *settings);
+/* The same for the series that entities have left. */
+void series_end_moved_alerts(struct alert_store *store,
+                             const struct behaviour_set *behaviours);
 
 #endif

@@ -90,6 +90,22 @@ void rule_note_misfit(const struct rule_binding *binding,
 void rule_note_review(struct rule_set *set, const struct rule *rule,
                       bool has_finished);
 
+/* Both word the alert as "the rule NAME `words`", and append the last text. */
+void rule_watch_raise(struct hook *hook, const struct rule *rule,
+                      const char *cause, const char *words,
+                      const char *problem);
+void rule_watch_end(struct hook *hook, const char *cause, const char *words,
+                    const char *remark);
+
+/* ==== Changed units (rule_units.c) ======================================== */
+
+#define RULE_UNIT_WORD "unit " /* in a cause, after the name of the rule */
+
+/* Retires the series that entities have left. False if there were none. */
+bool rule_units_follow(struct rule_set *set);
+/* Ends the rule's alerts about units that no longer apply. */
+void rule_units_review(struct rule_set *set, struct rule *rule);
+
 /* ==== Stored values (rule_scan.c) ========================================= */
 
 void rule_scan_start(struct rule_set *set, const struct string_array *streams);

@@ -183,7 +183,9 @@ static void restore_value(struct rule_set *set, struct rule *rule,
                               rule_max(row.now_s - ALERT_EXPIRY_S, 1) * 1000,
                               ALERT_TIME_MAX_S * 1000, &row.time_ms) ||
         !scalar_parse_integer(fields[SCAN_SINCE], 0, row.time_ms, &since_ms) ||
-        !scalar_read_real(qres_cell_of(fields[SCAN_WORST]), &worst)) {
+        !scalar_read_real(qres_cell_of(fields[SCAN_WORST]), &worst) ||
+        entity_find(set->hook->behaviours, row.stream, fields[SCAN_SERIES])
+                .ended_s >= row.time_ms / 1000) {
         return;
     }
     if (!scalar_read_real(value.text, &sample.number)) {

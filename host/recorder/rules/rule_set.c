@@ -356,11 +356,13 @@ void rule_set_tick(struct rule_set *set, enum rule_input input) {
         llabs(now_s - set->start_s) < LOADING_MAX_S) {
         set->ready_s = now_s;
     }
+    must_sweep |= rule_units_follow(set);
     for (size_t i = 0; i < set->rules.count; i++) {
         struct rule *rule = &set->rules.items[i];
 
         if (rule->setting->is_no_data && !rule->has_placeholder &&
-            rule_count_series(rule) == 0 && set->scan == NULL) {
+            !rule->has_unit_alert && rule_count_series(rule) == 0 &&
+            set->scan == NULL) {
             add_placeholder(set, rule,
                             rule->match == MATCH_VALUE ? now_s : set->start_s);
         }

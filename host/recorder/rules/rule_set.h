@@ -229,6 +229,7 @@ struct rule {
     bool is_overfull; /* a series found no room */
     bool has_placeholder;
     bool has_warned;
+    bool has_unit_alert; /* which explains why it may lack series */
     struct rule_spares spares;
     struct rule_misfit *misfit; /* or NULL */
     int64_t sound_s;            /* in the run, when it last had no problem */
@@ -287,6 +288,7 @@ struct rule_set {
     struct hook_quota loss_quota;
     struct hook_quota log_quota; /* of changes that send no event */
     unsigned ticks;
+    uint32_t move_count; /* of entities, when their series were last followed */
 };
 
 /* Where and when a row was measured. */

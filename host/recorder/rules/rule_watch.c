@@ -114,10 +114,9 @@ static const char *word_title(struct qres_cell name, const char *words,
     return out;
 }
 
-static void raise_problem(struct hook *hook, const struct rule *rule,
-                          const char *cause, bool is_partial,
-                          const char *problem) {
-    const char *words = is_partial ? "misses some series" : "cannot fire";
+void rule_watch_raise(struct hook *hook, const struct rule *rule,
+                      const char *cause, const char *words,
+                      const char *problem) {
     char quotation[QUOTATION_SIZE];
     char title[TITLE_SIZE];
 
@@ -127,8 +126,16 @@ static void raise_problem(struct hook *hook, const struct rule *rule,
         quote_rule(rule, quotation), words, problem);
 }
 
-static void end_problem(struct hook *hook, const char *cause, const char *words,
-                        const char *remark) {
+static void raise_problem(struct hook *hook, const struct rule *rule,
+                          const char *cause, bool is_partial,
+                          const char *problem) {
+    rule_watch_raise(hook, rule, cause,
+                     is_partial ? "misses some series" : "cannot fire",
+                     problem);
+}
+
+void rule_watch_end(struct hook *hook, const char *cause, const char *words,
+                    const char *remark) {
     const char *start = cause + strlen(PREFIX);
     const struct qres_cell name = {(const uint8_t *)start, strcspn(start, ":")};
     char title[TITLE_SIZE];
@@ -145,7 +152,7 @@ void rule_note_review(struct rule_set *set, const struct rule *rule,
     char title[TITLE_SIZE];
 
     if (has_finished) {
-        end_problem(set->hook, cause, "checks late rows again", "");
+        rule_watch_end(set->hook, cause, "checks late rows again", "");
         return;
     }
     unprotected_raise(
@@ -175,7 +182,9 @@ static void restore_alert(void *context, struct alert *alert) {
 
         (void)quote_rule(rule, quotation);
         if (strncmp(alert->text, quotation, strlen(quotation)) == 0) {
-            if (label != NULL) {
+            if (strstr(alert->key.series, ":" RULE_UNIT_WORD) != NULL) {
+                rule->has_unit_alert = true;
+            } else if (label != NULL) {
                 (void)choose_misfit(
                     rule, STATE_PATH("%.*s", (int)(label - stream), stream),
                     label + 1, alert->raised_s);
@@ -183,8 +192,8 @@ static void restore_alert(void *context, struct alert *alert) {
             return;
         }
     }
-    end_problem(review->hook, alert->key.series, "was changed or removed",
-                "; if it still cannot fire, that will be reported again");
+    rule_watch_end(review->hook, alert->key.series, "was changed or removed",
+                   "; if it still cannot fire, that will be reported again");
 }
 
 void rule_watch_open(struct rule_set *set, struct hook *hook) {
@@ -211,16 +220,16 @@ static void review_misfit(struct rule_set *set, struct rule *rule,
     if (known != NULL &&
         (known->rule == NULL ||
          rule_try_value(set, known, &known->value) != FIT_OTHER_TYPE)) {
-        end_problem(set->hook, cause, "checks a further series",
-                    STATE_PATH(": %s no longer sends %s", series,
-                               rule->setting->comparison->is_for_states
-                                   ? "another type"
-                                   : "text"));
+        rule_watch_end(set->hook, cause, "checks a further series",
+                       STATE_PATH(": %s no longer sends %s", series,
+                                  rule->setting->comparison->is_for_states
+                                      ? "another type"
+                                      : "text"));
         forget_misfit(rule);
     } else if (wall_clock_s() - misfit->seen_s > MISFIT_GONE_S &&
                run_s >= ROWS_WAIT_S) {
-        end_problem(set->hook, cause, "has lost a series that sent text",
-                    STATE_PATH(": %s has sent nothing for a week", series));
+        rule_watch_end(set->hook, cause, "has lost a series that sent text",
+                       STATE_PATH(": %s has sent nothing for a week", series));
         forget_misfit(rule);
     } else if (run_s - misfit->noticed_s >= ROWS_WAIT_S &&
                misfit->value[0] != '\0' && rule->match == MATCH_VALUE) {
@@ -251,6 +260,7 @@ static const char *find_problem(const struct rule *rule,
     }
     if (!rule->is_overfull && rule->match != MATCH_VALUE &&
         (rule->setting->is_no_data || rule->lost_count != 0 ||
+         rule->has_unit_alert ||
          (rule->misfit != NULL && rule->setting->comparison->is_for_states))) {
         return NULL;
     }
@@ -281,8 +291,8 @@ static void review_rule(struct rule_set *set, struct rule *rule,
         if (rule->match == MATCH_VALUE && !is_full &&
             (rule->second == NULL ||
              (rule->second->match == MATCH_VALUE && run_s >= PAIRING_S))) {
-            end_problem(set->hook, cause, "is in effect",
-                        ": it receives values that it can check");
+            rule_watch_end(set->hook, cause, "is in effect",
+                           ": it receives values that it can check");
         }
     } else if (lacks_room || run_s - rule->sound_s >= STREAM_WAIT_S ||
                run_s - rule_max(rule->sound_s, rule->streamless_s) >=
@@ -296,6 +306,9 @@ void rule_watch_review(struct rule_set *set, int64_t run_s) {
     for (size_t i = 0; set->scan == NULL && i < set->rules.count; i++) {
         struct rule *rule = &set->rules.items[i];
 
+        if (rule->has_unit_alert) {
+            rule_units_review(set, rule);
+        }
         review_rule(set, rule, run_s);
         if (rule->misfit != NULL) {
             review_misfit(set, rule, run_s);

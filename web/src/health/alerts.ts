@@ -65,7 +65,7 @@ function namesOf(stream: string, series: string) {
 }
 
 export function subjectOf({ kind, stream, series, node }: Pick<Alert, "kind" | "stream" | "series" | "node">): string {
-  if (kind === "unprotected") return (series ?? "").replace(/^([^:]*):?/, (_, cause: string) => `${CAUSES[cause] ?? cause} `).trim();
+  if (kind === "unprotected") return (series ?? "").replace(/:unit .*/, "").replace(/^([^:]*):?/, (_, cause: string) => `${CAUSES[cause] ?? cause} `).trim();
   if (node !== null) return `Node ${node}${series ? `: ${nameLabel(series)}` : ""}`;
   return SERVICES[kind] ?? namesOf(stream, series ?? "").name;
 }

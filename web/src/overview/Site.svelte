@@ -14,7 +14,7 @@
   import { count } from "../words";
   import { arrangeCards, collapsedRows, filterCards, type Card } from "./cards";
   import DeviceCard from "./DeviceCard.svelte";
-  import { awaitedDevices, conditionFinder, groupDevices } from "./devices";
+  import { awaitedDevices, conditionFinder, currentDevices, groupDevices } from "./devices";
   import FirstSteps from "./FirstSteps.svelte";
   import { loadSparklines, periodOf, type Sparkline } from "./sparklines";
   import Summary from "./Summary.svelte";
@@ -29,7 +29,7 @@
   let heading = $state<HTMLElement>();
 
   const isLive = $derived(connection.state === "live");
-  const devices = $derived(sensors.value && groupDevices(sensors.value));
+  const devices = $derived(sensors.value && currentDevices(groupDevices(sensors.value)));
   /** Advances with each new status. */
   const now = $derived(said && devices ? recorderNow() : 0);
   const alerts = $derived(activeAlerts(said));

@@ -1,4 +1,5 @@
 /* devices.ts: groups sensors into devices, and gives them their alerts and rules. */
+import { behaviourOf } from "../behaviour";
 import { display, type Display } from "../display.svelte";
 import { isHandled, type Problem } from "../health/alerts";
 import type { Sensor } from "../health/archive";
@@ -38,6 +39,13 @@ export function groupDevices(sensors: Sensor[]): Device[] {
   return [...groupBy(sensors, deviceId).values()]
     .map((own) => toDevice(own[0]!.stream, own[0]!.key, own))
     .sort((a, b) => compare(a.names.device, b.names.device) || compare(a.id, b.id));
+}
+
+/** Omits an entity in its earlier units. The recorder has no behaviour for old imported rows. */
+export function currentDevices(devices: Device[]): Device[] {
+  const isCurrent = ({ sensors }: Device): boolean => sensors.some((one) => behaviourOf(one)?.is_ended === false);
+  const entities = new Set(devices.filter((one) => one.names.isEntity && isCurrent(one)).map(({ key }) => key));
+  return devices.filter((one) => !entities.has(one.key) || isCurrent(one));
 }
 
 /** The configured streams that have never had a row. */
