@@ -98,6 +98,7 @@ typedef struct qres_uplink {
 #if QRES_UPLINK_SPLIT
     uint8_t splits;      /* 1 if the schema has ":split" */
     uint8_t reports;     /* marks that have yet to report the latest drop */
+    uint8_t drop_mask;   /* 15 if only every 16th drop hastens the mark */
     uint8_t piece_count; /* since boot */
     uint16_t message_at; /* its first unsent byte */
     uint16_t message_end;
@@ -124,7 +125,7 @@ typedef struct qres_uplink {
 #if QRES_UPLINK_SPLIT
 #define QRES_UPLINK(schema, wait) \
     {schema, wait, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, \
-     {0}, {0}, {0}, {0}, {0}}
+     0, {0}, {0}, {0}, {0}, {0}}
 #else
 #define QRES_UPLINK(schema, wait) \
     {schema, wait, QRES_UPLINK_SPLIT_IS_REQUIRED_FOR_(schema), \
@@ -624,15 +625,19 @@ static inline void qres_uplink_drop_(qres_uplink *up) {
     }
 #if QRES_UPLINK_SPLIT
     if (up->splits) {
-        /* The next mark comes 16 frames or drops after the last, not 64. */
+        /* Brings the next mark forward (spec/uplink.md 5.4). */
         unsigned cycle = up->mark_cycle;
+        unsigned step = (++up->all_dropped & up->drop_mask) == 0;
 
+        if (up->reports != QRES_UPLINK_REPORTS_) {
+            step = 48;
+            up->drop_mask =
+                up->reports == QRES_UPLINK_REPORTS_ - 1 && cycle < 12 ? 15 : 0;
+        }
         if (cycle >= 4) {
-            cycle += up->reports == QRES_UPLINK_REPORTS_ ? 1u : 48u;
-            up->mark_cycle = (uint8_t)(cycle < 67 ? cycle : 67);
+            up->mark_cycle = (uint8_t)(cycle + step < 67 ? cycle + step : 67);
         }
         up->reports = QRES_UPLINK_REPORTS_;
-        up->all_dropped++;
     }
 #endif
 }

@@ -61,7 +61,9 @@ class Footprint:
     split_stack: int
 
 
-def sizes(target: Target, sender: int, directory: Path, *defines: str) -> tuple[int, int]:
+def sizes(
+    target: Target, sender: int, directory: Path, *defines: str
+) -> tuple[int, int]:
     """Returns the flash and the static RAM of a linked image."""
     source, program = FIRMWARE / "footprint_uplink.c", directory / f"sender{sender}"
     target.build(source, program, f"SENDER={sender}", *defines)

@@ -96,6 +96,7 @@ typedef struct qres_uplink {
 #if QRES_UPLINK_SPLIT
     uint8_t splits;      /* 1 if the schema has ":split" */
     uint8_t reports;     /* marks that have yet to report the latest drop */
+    uint8_t drop_mask;   /* 15 if only every 16th drop hastens the mark */
     uint8_t piece_count; /* since boot */
     uint16_t message_at; /* its first unsent byte */
     uint16_t message_end;
@@ -122,7 +123,7 @@ typedef struct qres_uplink {
 #if QRES_UPLINK_SPLIT
 #define QRES_UPLINK(schema, wait) \
     {schema, wait, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, \
-     {0}, {0}, {0}, {0}, {0}}
+     0, {0}, {0}, {0}, {0}, {0}}
 #else
 #define QRES_UPLINK(schema, wait) \
     {schema, wait, QRES_UPLINK_SPLIT_IS_REQUIRED_FOR_(schema), \

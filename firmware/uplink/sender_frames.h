@@ -57,15 +57,19 @@ static inline void qres_uplink_drop_(qres_uplink *up) {
     }
 #if QRES_UPLINK_SPLIT
     if (up->splits) {
-        /* The next mark comes 16 frames or drops after the last, not 64. */
+        /* Brings the next mark forward (spec/uplink.md 5.4). */
         unsigned cycle = up->mark_cycle;
+        unsigned step = (++up->all_dropped & up->drop_mask) == 0;
 
+        if (up->reports != QRES_UPLINK_REPORTS_) {
+            step = 48;
+            up->drop_mask =
+                up->reports == QRES_UPLINK_REPORTS_ - 1 && cycle < 12 ? 15 : 0;
+        }
         if (cycle >= 4) {
-            cycle += up->reports == QRES_UPLINK_REPORTS_ ? 1u : 48u;
-            up->mark_cycle = (uint8_t)(cycle < 67 ? cycle : 67);
+            up->mark_cycle = (uint8_t)(cycle + step < 67 ? cycle + step : 67);
         }
         up->reports = QRES_UPLINK_REPORTS_;
-        up->all_dropped++;
     }
 #endif
 }

@@ -448,29 +448,34 @@ class SplittingSender(Sender):
         super().__init__(text, wait, room, ring)
         self.frame_max = min(max(room, 8 * columns + 20), 255)
         self.sums = [bytearray(self.frame_max - 2) for _ in range(8)]
-        self.since_mark = self.reports = self.pieces = 0
-        self.unreported = 0
+        self.until_mark = self.reports = self.pieces = 0
+        self.is_overloaded = False
         self.report: int | None = None  # for the frame that was just made
         self.unsent = b""
 
     def drop(self) -> None:
         super().drop()
+        if self.reports == 3:
+            self.until_mark -= not self.is_overloaded or self.dropped % 16 == 0
+        else:
+            is_soon = self.until_mark > 55 and not self.has_announced
+            self.is_overloaded = self.reports == 2 and is_soon
+            self.until_mark -= 48
         self.reports = 3
-        self.unreported += 1
         if self.has_announced:  # that mark is due again, and ends those of the boot
-            self.has_announced, self.since_mark = False, 63
+            self.has_announced = False
             self.data_frames = max(self.data_frames, 4)
 
     def data(self, room: int) -> bytes:
-        is_urgent = self.unreported and self.unreported + self.since_mark >= 16
-        needs_mark = bool(self.data_frames < 4 or self.since_mark == 63 or is_urgent)
+        needs_mark = self.until_mark <= 0
         is_marked = needs_mark and not self.has_announced
         count, frame = self.fill(is_marked, room)
         announces = False
         if count == 0 and is_marked and not self.reports:
             count, frame = self.fill(False, room)
             announces = count != 0
-        if count == 0 and (not self.rows or room < self.last_room and not self.is_due()):
+        has_shrunk = room < self.last_room
+        if not self.rows or (count == 0 and has_shrunk and not self.is_due()):
             return b""
         capacity = room - 4
         while count == 0:
@@ -483,10 +488,11 @@ class SplittingSender(Sender):
         if announces:
             return self.schema.frame(splits=True)
         if is_marked and self.reports:
-            self.report, self.reports, self.unreported = self.dropped, self.reports - 1, 0
+            self.report, self.reports = self.dropped, self.reports - 1
         self.pop(count)
         self.data_frames += 1
-        self.since_mark = 0 if needs_mark else self.since_mark + 1
+        if self.data_frames >= 4:
+            self.until_mark = 63 if needs_mark else self.until_mark - 1
         self.last_room = room
         return frame
 
@@ -494,7 +500,7 @@ class SplittingSender(Sender):
         frame = b""
         if self.schema.is_parity(bytes([self.schema.check, self.sequence])):
             frame = self.parity()
-        if not frame or (len(frame) > room and self.unreported):
+        if not frame or (len(frame) > room and self.reports == 3):
             frame = self.data(room)
             if frame and self.schema.group and not is_schema_frame(frame):
                 self.protect(frame)

@@ -221,7 +221,8 @@ def splits() -> Iterator[Scenario]:
     yield scenario
 
     text = "1s+2:split:silence=1m a=0,0 b=0,0 c=0,0 d=0,0"
-    scenario = SplitScenario("the largest row, and a counter that wraps", limits, 0, text)
+    title = "the largest row, and a counter that wraps"
+    scenario = SplitScenario(title, limits, 0, text)
     for room in (5, 6, 7, 8, 9, 16, 5):
         scenario.set_room(room)
         scenario.send([LIMIT, -LIMIT, LIMIT, -LIMIT])

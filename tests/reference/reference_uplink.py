@@ -13,6 +13,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "spec/reference"))
 import uplink
 
 LIMIT = 2**31 - 1
+PERIODS_PER_PACKET = 24
 
 
 def draw_schema(rng):
@@ -149,6 +150,21 @@ def split_script(seed):
     assert received + sender.dropped == len(rows)
 
 
+def overload_script():
+    """A nearly saturated link catches up after an outage, despite the reports."""
+    rng, text = random.Random(1), "60s+3:split a b"
+    sender = uplink.SplittingSender(text, 255, room=255, columns=32)
+    row, dropped = [500, 500], []
+    yield f"s 255 {text}", None
+    for number in range(4000):
+        sender.add(row := [value + rng.randint(-9, 9) for value in row])
+        yield f"a {row[0]} {row[1]}", None
+        dropped.append(sender.dropped)
+        if number % PERIODS_PER_PACKET == 0 and not 300 < number < 700:
+            yield "p 51", f"{sender.poll(51).hex()} {sender.dropped}"
+    assert 0 < dropped[3000] == dropped[-1], dropped[::100]
+
+
 def largest_rows_script():
     """The worst rows for the most columns, in the smallest pieces."""
     for count, reach in ((30, 0), (32, 12)):
@@ -164,7 +180,8 @@ def main():
     failures = 0
     seeds = range(int(sys.argv[2]) if sys.argv[2:] else 40)
     scripts = [(seed, kind(seed)) for seed in seeds for kind in (script, split_script)]
-    for seed, generator in [*scripts, (0, largest_rows_script())]:
+    scripts += [(0, overload_script()), (0, largest_rows_script())]
+    for seed, generator in scripts:
         steps = list(generator)
         answers = subprocess.run(
             [sys.argv[1]],

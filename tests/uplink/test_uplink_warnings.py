@@ -12,8 +12,7 @@ from functools import partial
 from pathlib import Path
 
 from uplink_cases import require, run_cases
-from platforms import Failure
-from uplink_targets import Target, execute
+from uplink_targets import Target, execute, platforms
 
 C, CXX = ["c99", "c11"], ["c++98", "c++11", "c++14", "c++17", "c++20"]
 COMPILERS = [
@@ -77,7 +76,7 @@ def refuses_split_without_the_macro(standard):
     compiles(target, "SPLIT=1", sender)
     try:
         compiles(target, "", sender)
-    except Failure as failure:
+    except platforms.Failure as failure:
         assert "QRES_UPLINK_SPLIT" in str(failure), failure
     else:
         raise AssertionError("it compiles")
