@@ -4,9 +4,9 @@
 Usage: run_uplink.py BUILD [--check]
 
 Runs `qres uplink plan` on the datasets of uplink_data.py and uplink_unseen.py,
-compares it with the formats of uplink_rivals.py, and writes
-bench/results/uplink.md. Priors are fitted to training rows only. A wrong row is
-always an error; --check also fails if a target is missed.
+compares it with the formats of uplink_rivals.py, adds uplink_half_year.py, and
+writes bench/results/uplink.md. Priors are fitted to training rows only. A wrong
+row is always an error; --check also fails if a target is missed.
 
 Requires the datasets of fetch_data.py, and exits with code 77 without them.
 """
@@ -25,6 +25,7 @@ from typing import Any
 
 import public_data
 import uplink_data
+import uplink_half_year
 import uplink_rivals as rivals
 import uplink_unseen
 from uplink_data import Dataset, Table
@@ -40,7 +41,7 @@ INTRODUCTION = """# Uplink
 Written by `bench/run_uplink.py BUILD`. Sizes and losses do not depend on the machine's
 speed. `bench/uplink_data.py` selects five datasets and splits them for training and
 testing; `bench/uplink_rivals.py` defines the other formats. Payloads up to 51 bytes use
-the default ring of 512 bytes.
+the default ring of 512 bytes. Schemas have `:split` where the planner chooses it.
 """
 
 Sizes = dict[str, float | None]
@@ -87,7 +88,7 @@ def size_of(report: Report | None, key: str = "uplink") -> float | None:
 
 
 def without_prior(report: Report) -> str:
-    return re.sub(r"(?<!:silence)=\S+", "", report["schema"])
+    return re.sub(r"(:silence)?=\S+", "", report["schema"])
 
 
 def measure_sizes(qres: Path, work: Path, dataset: Dataset, payload: int) -> Sizes:
@@ -246,7 +247,7 @@ def report_unseen(unseen: dict[str, list[Sizes]]) -> str:
 
 
 def check_targets(
-    sizes: list[Sizes], lost: float, unseen: dict[str, list[Sizes]]
+    sizes: list[Sizes], lost: float, unseen: dict[str, list[Sizes]], split_cost: float
 ) -> list[list[str]]:
     ratios = [r for files in unseen.values() if (r := merge_files(files)["51"])]
     measured = [
@@ -258,6 +259,7 @@ def check_targets(
         ("Rows lost with +3 at 10 % independent loss, %", 0.05, lost),
         ("Size relative to Rice on other datasets, mean", 1.0, geometric_mean(ratios)),
         ("Size relative to Rice on other datasets, worst", 1.0, max(ratios)),
+        ("Relative airtime with `:split` of rows that fit", 1.02, split_cost),
     ]
     return [
         [name, f"{target:g}", f"{value:.3f}", "met" if value <= target else "missed"]
@@ -285,15 +287,17 @@ def main() -> int:
         losses = [measure_losses(qres, work, each) for each in datasets]
         for name, columns in uplink_unseen.load(qres, data):
             unseen[name].append(measure_unseen(qres, work, columns))
+    half_year, split_cost = uplink_half_year.measure(qres, data)
     targets = check_targets(
-        sizes[51], lost_percent(losses, (3, 0.1), "independent"), unseen
+        sizes[51], lost_percent(losses, (3, 0.1), "independent"), unseen, split_cost
     )
     parts = [
         INTRODUCTION,
         table(["With 51-byte payloads", "Measured"],
-              [[name, value] for name, _, value, _ in targets]),
+              [[name, value] for name, _, value, _ in targets[:-1]]),
         report_sizes([each.name for each in datasets], sizes),
         report_losses(losses),
+        uplink_half_year.INTRODUCTION + table(uplink_half_year.HEADER, half_year),
         report_unseen(unseen),
     ]
     if is_complete:
