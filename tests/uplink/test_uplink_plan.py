@@ -56,7 +56,9 @@ int main(void) {
 
 
 def run(*words, text=None, status=0):
-    done = subprocess.run(words, input=text, capture_output=True, text=True, check=False)
+    done = subprocess.run(
+        words, input=text, capture_output=True, text=True, check=False
+    )
     assert status in (None, done.returncode), (words, done.stderr)
     return done
 
@@ -82,13 +84,23 @@ class Firmware:
         printed = re.search(r"size = qres_uplink_poll.*", report)
         poll = printed[0] if printed else "size = qres_uplink_poll(&up, packet, room);"
         self.path = Path(directory, "sensor")
-        run(sys.argv[2], "-xc", "-", "-Werror", f"-I{ROOT}/include", "-o", self.path,
-            text=SENSOR % (lines, self.width, poll))
+        run(
+            sys.argv[2],
+            "-xc",
+            "-",
+            "-Werror",
+            f"-I{ROOT}/include",
+            "-o",
+            self.path,
+            text=SENSOR % (lines, self.width, poll),
+        )
 
     def send(self, rows, radios):
         """Returns the period and the hexadecimal text of each packet."""
-        text = "".join(" ".join(map(str, [*radio, *row])) + "\n"
-                       for row, radio in zip(rows, radios))
+        text = "".join(
+            " ".join(map(str, [*radio, *row])) + "\n"
+            for row, radio in zip(rows, radios)
+        )
         lines = run(self.path, text=text).stdout.splitlines()
         return [(int(line.split()[0]), line.split()[2]) for line in lines]
 
@@ -98,14 +110,23 @@ class Firmware:
     def check_arrival(self, rows, room):
         """Further rows push out the last ones, as in a sensor that runs on."""
         sent = rows + [rows[-1]] * (self.plan["wait"] + 1)
-        lines = [f"{self.time_of(now)} a {packet}\n"
-                 for now, packet in self.send(sent, itertools.repeat((room, 0)))]
+        lines = [
+            f"{self.time_of(now)} a {packet}\n"
+            for now, packet in self.send(sent, itertools.repeat((room, 0)))
+        ]
         done = uplink("decode", "--schema", self.plan["schema"], text="".join(lines))
         steps = [column["step"] for column in self.plan["columns"]]
-        found = [[time, [round(float(cell) / step) if cell else MISSING
-                         for cell, step in zip(cells, steps)]]
-                 for time, _, *cells in csv.reader(done.stdout.splitlines()[1:])]
-        assert found[:len(rows)] == [[self.time_of(i), r] for i, r in enumerate(rows)]
+        found = [
+            [
+                time,
+                [
+                    round(float(cell) / step) if cell else MISSING
+                    for cell, step in zip(cells, steps)
+                ],
+            ]
+            for time, _, *cells in csv.reader(done.stdout.splitlines()[1:])
+        ]
+        assert found[: len(rows)] == [[self.time_of(i), r] for i, r in enumerate(rows)]
         assert "0 lost" in done.stderr and "boots: 1" in done.stderr, done.stderr
 
     def longest_silence(self, rows, radios):
@@ -126,8 +147,10 @@ class Firmware:
 def weather(width=4):
     """The sample, then a deep low with a storm, a heatwave and a failed sensor."""
     with JENA.open() as lines:
-        rows = [[round(100 * float(cells[i])) for i in (1, 2, 5, 12)]
-                for cells in list(csv.reader(lines))[1:]]
+        rows = [
+            [round(100 * float(cells[i])) for i in (1, 2, 5, 12)]
+            for cells in list(csv.reader(lines))[1:]
+        ]
     rows += [[p - 6000, t + 3500, h - 5000, 3 * v] for p, t, h, v in rows[:500]]
     rows += [[MISSING, t, 2**31 - 1, -v] for _, t, _, v in rows[:20]]
     return [row[:width] for row in rows]
@@ -143,13 +166,17 @@ def three_values_without_a_prior_arrive(directory):
     table = as_table([[t / 100, h / 100, p] for t, h, p in rows])
     given = "--trials 1 --payload 11 --schema"
     plain = "60s+3 t/100 h/100 p"
-    assert "add :split" in uplink("plan", given, plain, "-", text=table, status=2).stderr
+    assert (
+        "add :split" in uplink("plan", given, plain, "-", text=table, status=2).stderr
+    )
     send = partial(uplink, "send", "- --payload 11 --schema", text=table)
     assert "QRES_UPLINK_SPLIT" in send(plain, status=1).stderr
     schema = plain.replace("+3", "+3:split")
     done = uplink("decode", "--schema", schema, text=send(schema).stdout)
-    assert [[round(100 * float(t)), round(100 * float(h)), int(p)]
-            for _, _, t, h, p in csv.reader(done.stdout.splitlines()[1:])] == rows
+    assert [
+        [round(100 * float(t)), round(100 * float(h)), int(p)]
+        for _, _, t, h, p in csv.reader(done.stdout.splitlines()[1:])
+    ] == rows
     assert "boots: 1" in done.stderr
 
 
@@ -169,10 +196,17 @@ def the_silence_holds_and_is_tight(options, rates, directory):
     for _ in range(100):
         calm = generator.choice([sample[0], [2154, 4800, 101325], [MISSING] * 3])
         rows += [calm] * generator.randrange(300)
-        rows += [[generator.choice([-1, 1]) * generator.randrange(2**30, 2**31)
-                  for _ in calm] for _ in range(generator.randrange(4))]
+        rows += [
+            [
+                generator.choice([-1, 1]) * generator.randrange(2**30, 2**31)
+                for _ in calm
+            ]
+            for _ in range(generator.randrange(4))
+        ]
         room, airtime = generator.choice(rates)
-        radios += [(room, math.ceil(100 * airtime / period))] * (len(rows) - len(radios))
+        radios += [(room, math.ceil(100 * airtime / period))] * (
+            len(rows) - len(radios)
+        )
     if ":split" not in firmware.plan["schema"]:
         assert firmware.plan["slowest_fit"]["any_row"]
     stated = firmware.plan["silence_s"] / period
@@ -185,14 +219,21 @@ def the_stated_ranges_fit_and_little_more(options, _):
     fit, generator = plan["slowest_fit"], random.Random(2)
     boxes = [each["together"] for each in fit["ranges"]]
     centres = [(low + high) / 2 for low, high in boxes]
-    send = partial(uplink, "send", f"- --payload {fit['payload']} --schema", plan["schema"])
+    send = partial(
+        uplink, "send", f"- --payload {fit['payload']} --schema", plan["schema"]
+    )
     corners = [[generator.choice(box) for box in boxes] for _ in range(2000)]
     rows = corners + [[generator.uniform(*box) for box in boxes] for _ in range(2000)]
-    rows += [[*centres[:i], value, *centres[i + 1:]]
-             for i, each in enumerate(fit["ranges"]) for value in each["alone"]]
+    rows += [
+        [*centres[:i], value, *centres[i + 1 :]]
+        for i, each in enumerate(fit["ranges"])
+        for value in each["alone"]
+    ]
     rows = [row for row in rows for _ in range(generator.randint(1, 3))]
     # The coder rarely loses precision (spec/uplink.md 5.5).
-    dropped = re.findall(r"bytes: (\d+);", send(text=as_table(rows), status=None).stderr)
+    dropped = re.findall(
+        r"bytes: (\d+);", send(text=as_table(rows), status=None).stderr
+    )
     assert sum(map(int, dropped)) <= len(rows) / 1000, dropped
     wider = [[3 * value - 2 * c for value, c in zip(row, centres)] for row in corners]
     assert "dropped" in send(text=as_table(wider), status=1).stderr
@@ -221,28 +262,38 @@ def the_region_decides_and_options_override(_):
     assert schema("--region none --wait 5")[0] == "10m+3:silence=1h"
     assert schema("--region none --wait 5 --split yes")[0] == "10m+3:split:silence=1h"
     assert schema("--payload 242 --wait 5 --release 0.6") == ["10m+3", columns]
-    assert "31 days" in uplink("plan", "--columns 1 --period 1d --loss 0 -q", JENA).stderr
+    assert (
+        "31 days" in uplink("plan", "--columns 1 --period 1d --loss 0 -q", JENA).stderr
+    )
     uplink("plan", "--release 0.6 --split yes", JENA, status=2)
 
 
 def send_keeps_the_stated_silence(_):
-    send = partial(uplink, "send", "- -q --schema", "1m:silence=10m x",
-                   text=as_table([[1]] * 100))
+    send = partial(
+        uplink, "send", "- -q --schema", "1m:silence=10m x", text=as_table([[1]] * 100)
+    )
     assert (len(send().stdout.splitlines()), send().stderr) == (10, "")
     assert send("--wait", "9").stderr == ""
     assert "silent for 11m" in send("--wait", "10").stderr
     assert "use --wait 9" in send("--wait", "255").stderr
     assert send("--wait", "255", "--ring", "14").stderr == ""
-    done = uplink("plan", "-q --loss 0 --region eu868 --period 1s --columns 1 --json", JENA)
+    done = uplink(
+        "plan", "-q --loss 0 --region eu868 --period 1s --columns 1 --json", JENA
+    )
     assert done.stderr == ""
     schema = re.sub(r":silence=\S+", ":silence=1m", json.loads(done.stdout)["schema"])
-    assert "check --region" in uplink("plan", "-q --loss 0 --schema", schema, JENA).stderr
+    assert (
+        "check --region" in uplink("plan", "-q --loss 0 --schema", schema, JENA).stderr
+    )
 
 
 def cases():
     slow, small, fast = (51, 2.794), (11, 0.371), (51, 0.119)
-    for options, room in [(WEATHER, 11), ("--columns 1,2,5,12 --trials 1 --payload 242", 11),
-                          (f"{WEATHER} --bound 1,0.5,3,inf --ring 80", 11)]:
+    for options, room in [
+        (WEATHER, 11),
+        ("--columns 1,2,5,12 --trials 1 --payload 242", 11),
+        (f"{WEATHER} --bound 1,0.5,3,inf --ring 80", 11),
+    ]:
         yield f"every row arrives: {options}", partial(every_row_arrives, options, room)
     for options, rates in [
         ("--period 60s --region none --bound 50", [(51, 0)]),
@@ -252,12 +303,26 @@ def cases():
         ("--period 60s --wait 60 --bound 50 --parity 3", [slow, small, fast]),
         ("--period 10s --wait 5 --parity 1", [slow, small, fast]),
     ]:
-        yield f"silence: {options}", partial(the_silence_holds_and_is_tight, options, rates)
-    for options in WEATHER, "--columns 2,5,1 --loss 0", "--payload 24 --region none --loss 0":
-        yield f"ranges: {options}", partial(the_stated_ranges_fit_and_little_more, options)
-    for case in (three_values_without_a_prior_arrive, the_widest_rows_arrive,
-                 thin_margins_are_reported_when_quiet, send_keeps_the_stated_silence,
-                 the_region_decides_and_options_override):
+        yield (
+            f"silence: {options}",
+            partial(the_silence_holds_and_is_tight, options, rates),
+        )
+    for options in (
+        WEATHER,
+        "--columns 2,5,1 --loss 0",
+        "--payload 24 --region none --loss 0",
+    ):
+        yield (
+            f"ranges: {options}",
+            partial(the_stated_ranges_fit_and_little_more, options),
+        )
+    for case in (
+        three_values_without_a_prior_arrive,
+        the_widest_rows_arrive,
+        thin_margins_are_reported_when_quiet,
+        send_keeps_the_stated_silence,
+        the_region_decides_and_options_override,
+    ):
         yield case.__name__.replace("_", " "), case
 
 

@@ -332,12 +332,13 @@ static void print_limits(const struct planner_plan *plan) {
         char text[PLANNER_PERIOD_SIZE];
 
         planner_period_write(rounded_ns, text);
-        print_paragraph("Without a stated silence, qresd guesses when the "
-                        "sensor is dead; %s%s.",
-                        rounded_ns != 0 ? "end the schema's first entry with "
-                                          ":silence="
-                                        : "a schema can state at most 31d",
-                        rounded_ns != 0 ? text : "");
+        print_paragraph("Without a stated silence, qresd has to guess when the "
+                        "sensor is dead.");
+        if (rounded_ns != 0) {
+            print_paragraph("To state it, add ':silence=%s' to the schema's "
+                            "first entry, in the firmware and the recorder.",
+                            text);
+        }
     }
     if (2 * silence_ns(plan, shorter) <= stated_ns) {
         print_paragraph(
@@ -551,7 +552,7 @@ static void warn_of_margin(const struct plan_report *report) {
     }
     if (splits) {
         say("warning: thin margin at %u bytes: %s; larger rows are split, "
-            "which costs airtime (%.2g %% of the measured rows); a longer "
+            "which costs airtime (%.3g %% of the measured rows); a longer "
             "sample, a larger --step or fewer --columns help",
             fit->payload, cause, 100 * outcome->split_share);
         return;
