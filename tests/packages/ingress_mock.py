@@ -1,8 +1,9 @@
 """ingress_mock.py: Home Assistant's ingress proxy, as an add-on sees it.
 
-Like Home Assistant and its Supervisor, it uses aiohttp, removes the path prefix,
-keeps Host and Origin, adds forwarding headers, decompresses responses and connects
-from 172.30.32.2. The caller's private network has that address on its loopback device.
+Like Home Assistant and its Supervisor, it uses aiohttp, requires a session cookie,
+removes the path prefix, keeps the browser's headers, adds forwarding headers,
+decompresses responses and connects from 172.30.32.2. The caller's private network has
+that address on its loopback device.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ SUPERVISOR_ADDRESS = "172.30.32.2"
 PREFIX = "/api/hassio_ingress/Zm9yLXRlc3Rz"
 PORT = 8123
 URL = f"http://127.0.0.1:{PORT}{PREFIX}/"
+COOKIE = "ingress_session=for-tests"
 HOP_HEADERS = ("content-length", "content-encoding", "transfer-encoding", "sec-webs")
 
 
@@ -27,7 +29,8 @@ def end_to_end(headers: Mapping[str, str]) -> dict[str, str]:
 
 async def show_panel(_: web.Request) -> web.Response:
     page = f'<iframe src="{PREFIX}/" style="width: 99%; height: 95vh"></iframe>'
-    return web.Response(text=page, content_type="text/html")
+    cookie = {"Set-Cookie": f"{COOKIE}; path=/api/hassio_ingress/; SameSite=Strict"}
+    return web.Response(text=page, content_type="text/html", headers=cookie)
 
 
 async def relay_events(upstream, browser: web.WebSocketResponse) -> None:
@@ -37,6 +40,8 @@ async def relay_events(upstream, browser: web.WebSocketResponse) -> None:
 
 
 async def forward(request: web.Request) -> web.StreamResponse:
+    if COOKIE not in request.headers.get("Cookie", ""):
+        raise web.HTTPUnauthorized
     url = "http://127.0.0.1:8099" + request.raw_path.removeprefix(PREFIX)
     headers = {
         "X-Forwarded-For": f"{request.remote}, 172.30.32.1",

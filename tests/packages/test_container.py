@@ -53,8 +53,10 @@ ROOT = Path(__file__).resolve().parents[2]
 TOKEN = "writer-0123456789"
 WRITE_TOKEN = "device-0123456789"
 READ_TOKEN = "r$host\"';\\n{}#:&`0123456789"  # special to sh, nginx or curl
+RULE = "rule = hot: oven:value > 200"
 CLONE_NEWNS, CLONE_NEWUTS, CLONE_NEWNET = 0x20000, 0x4000000, 0x40000000
 LIBC = ctypes.CDLL(None)
+NODE = shutil.which("node")
 
 
 class Engine:
@@ -67,6 +69,8 @@ class Engine:
         self.folder = Path(tempfile.mkdtemp(dir=work))
         self.data, self.ssl = self.folder / "data", self.folder / "ssl"
         self.ssl.mkdir()
+        self.exchange = self.folder / "config"
+        self.exchange.mkdir()
         run("cp", "-a", stages["recorder"].root / "data", self.data)
         self.process: Process | None = None
 
@@ -76,6 +80,8 @@ class Engine:
         (root / "ssl").mkdir(exist_ok=True)
         run("mount", "--bind", self.data, root / "data")
         run("mount", "--bind", "-o", "ro", self.ssl, root / "ssl")
+        (root / "config").mkdir(exist_ok=True)
+        run("mount", "--bind", self.exchange, root / "config")
         run("mount", "-t", "tmpfs", "tmpfs", root / "tmp")
         if stage == "recorder":
             run("mount", "-o", "remount,bind,ro", root)
@@ -181,6 +187,26 @@ def definition_is_consistent(engine):
     assert engine.process.output == f"qresd {config['version']}\n"
 
 
+def repository_names_the_image(engine):
+    script = ROOT / "packaging/home_assistant/make_addon.sh"
+    store = engine.folder / "store"
+    url, image = "https://git.example/Owner/QRES", "images.example/owner/qres-addon"
+    for words in ([url], [url + "#b", image], [url, image + ":1"], [url, image.upper()]):
+        done = subprocess.run([script, store, *words], capture_output=True)
+        assert done.returncode == 2 and not store.exists(), words
+    run(script, store, url, image)
+    paths = [store / "repository.yaml", *store.rglob("config.*")]
+    assert [yaml.safe_load(path.read_text()) for path in paths] == [
+        {"name": "QRES", "url": url},
+        engine.config | {"url": url, "image": image},
+    ]
+    assert engine.config["backup"] == "cold" and "image" not in engine.config
+    for name in ("icon.png", "DOCS.md", "CHANGELOG.md", "translations/en.yaml"):
+        assert (store / "qres" / name).read_bytes() == (
+            engine.context / name
+        ).read_bytes()
+
+
 def has_the_files_loaded_on_demand(engine):
     image = engine.stages["recorder"]
     program = (image.root / "usr/bin/qresd").read_bytes()
@@ -238,6 +264,7 @@ async def use_dashboard(engine: Engine, scheme: str) -> None:
     """The requests of a browser that has logged in to Home Assistant."""
     url = ingress_mock.URL
     site = {"Host": "home.example:8123", "Origin": "https://home.example:8123"}
+    site["Cookie"] = ingress_mock.COOKIE
     async with (
         asyncio.timeout(HANG_LIMIT_S),
         ingress_mock.serve(),
@@ -300,6 +327,89 @@ def ingress_reads_without_a_login(engine):
     engine.stop()
 
 
+def alerts() -> list[dict]:
+    login = {"Authorization": f"Bearer {TOKEN}"}
+    reply = read_response(send_request(8086, "GET", "/api/v1/alerts", None, login))
+    return [alert for alert in reply.json()["alerts"] if alert.get("rule") == "hot"]
+
+
+def start_with_an_alert(engine: Engine) -> None:
+    engine.create_addon(read_token=READ_TOKEN, write_token=WRITE_TOKEN, settings=[RULE])
+    engine.start()
+    path = f"/write?p={WRITE_TOKEN}"
+    read_response(send_request(8086, "POST", path, "oven value=250"))
+    wait_until(alerts, lambda: engine.process.log)
+
+
+async def press_buttons() -> None:
+    site = {"Cookie": ingress_mock.COOKIE, "Origin": "http://127.0.0.1:8123"}
+    acknowledge = f"api/v1/alerts/{alerts()[0]['id']}/acknowledge"
+    async with ingress_mock.serve(), aiohttp.ClientSession(headers=site) as browser:
+        for path, headers, status in (
+            (acknowledge, {}, 403),
+            (acknowledge, {"X-QRES-Token": "mistyped"}, 401),
+            (acknowledge, {"X-QRES-Token": READ_TOKEN}, 403),
+            (acknowledge, {"X-QRES-Token": WRITE_TOKEN}, 403),
+            (acknowledge, {"X-QRES-Token": TOKEN, "Origin": "http://a.example"}, 403),
+            ("write", {"X-QRES-Token": TOKEN}, 403),
+            ("query?q=DROP+MEASUREMENT+oven", {"X-QRES-Token": TOKEN}, 403),
+            (acknowledge, {"X-QRES-Token": TOKEN}, 204),
+            (acknowledge.replace("/ack", "/unack"), {}, 403),
+        ):
+            reply = await browser.post(ingress_mock.URL + path, headers=headers)
+            assert reply.status == status, (path, headers, await reply.text())
+            assert not {"WWW-Authenticate", "Set-Cookie"} & set(reply.headers)
+
+
+def panel_changes_need_the_full_token(engine):
+    start_with_an_alert(engine)
+    asyncio.run(press_buttons())
+    assert alerts()[0]["acknowledged_ms"]
+    assert TOKEN not in (engine.image.root / "run/ingress/recorder.conf").read_text()
+    engine.stop()
+
+
+def panel_in_a_browser(engine):
+    async def browse() -> int:
+        script = ROOT / "tests/web/addon_panel.mjs"
+        async with ingress_mock.serve():
+            words = (NODE, script, TOKEN, READ_TOKEN, WRITE_TOKEN)
+            process = await asyncio.create_subprocess_exec(*words, stdout=sys.stderr)
+            return await process.wait()
+
+    start_with_an_alert(engine)
+    assert asyncio.run(browse()) == 0
+    assert alerts()[0]["acknowledged_ms"] and alerts()[0]["silenced_until_ms"]
+    engine.stop()
+
+
+def addon_moves_its_data(engine):
+    start_with_an_alert(engine)
+    asyncio.run(press_buttons())
+    old_alerts = alerts()
+    engine.kill()  # the row is only in the write-ahead log
+    engine.create_addon(export=True)
+    assert engine.launch().finish() == 0, engine.process.log
+    exported = (engine.exchange / "export.tar.gz").read_bytes()
+    shutil.rmtree(engine.data / "state")
+    engine.create_addon(settings=[RULE])
+    engine.start()
+    assert write(TOKEN, 7) == 204
+    engine.stop()
+    (engine.exchange / "import.tar.gz").write_bytes(exported[:-4])
+    engine.refuses("cannot import")
+    (engine.exchange / "import.tar.gz").write_bytes(exported)
+    engine.start()
+    assert values(TOKEN) == [250] and alerts() == old_alerts, engine.process.log
+    assert not (engine.exchange / "import.tar.gz").exists()
+    engine.stop()
+    (replaced,) = engine.exchange.glob("replaced-*")
+    replaced.rename(engine.exchange / "import.tar.gz")
+    engine.start()
+    assert values(TOKEN) == [7]
+    engine.stop()
+
+
 def addon_applies_options_and_restores(engine):
     engine.create_addon(
         settings=["keep-size = 2G", "[stream box]", "post = yes"],
@@ -356,10 +466,14 @@ def addon_renews_its_certificate(engine):
 
 CASES = [
     definition_is_consistent,
+    repository_names_the_image,
     has_the_files_loaded_on_demand,
     keeps_rows_and_tokens_in_the_volume,
     accepts_secrets_and_another_user,
     ingress_reads_without_a_login,
+    panel_changes_need_the_full_token,
+    *([panel_in_a_browser] if "QRES_WEB" in os.environ else []),
+    addon_moves_its_data,
     addon_applies_options_and_restores,
     addon_refuses_invalid_options,
     addon_renews_its_certificate,

@@ -9,6 +9,8 @@ export interface UplinkDevice {
   rows_received: number;
   rows_repaired: number;
   rows_lost: number;
+  /** Older recorders have none. */
+  rows_dropped?: number;
   frames: number;
   frames_duplicate: number;
   frames_discarded: number;

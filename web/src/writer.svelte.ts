@@ -5,6 +5,12 @@ interface Prompt {
   answer: (token?: string) => void;
 }
 
+/**
+ * In Home Assistant, requests require its session cookie, and the add-on's proxy
+ * expects the token in a header of its own. All add-ons share one origin.
+ */
+export const isAddonPanel = location.pathname.includes("/api/hassio_ingress/");
+
 let token: string | undefined;
 let prompt = $state.raw<Prompt>();
 let queue: Promise<unknown> = Promise.resolve();
@@ -18,11 +24,11 @@ async function send(path: string, body: object | undefined): Promise<Response> {
     method: "POST",
     headers: {
       ...(body && { "content-type": isForm ? "application/x-www-form-urlencoded" : "application/json" }),
-      ...(token && { authorization: `Bearer ${token}` }),
+      ...(token && (isAddonPanel ? { "x-qres-token": token } : { authorization: `Bearer ${token}` })),
     },
     body: isForm ? body : (JSON.stringify(body) ?? null),
     // With credentials, a wrong token would open the browser's own login dialog.
-    credentials: token ? "omit" : "same-origin",
+    credentials: token && !isAddonPanel ? "omit" : "same-origin",
     // A test notification waits for its slowest target.
     signal: AbortSignal.timeout(75000),
   }).catch(() => {
@@ -35,6 +41,9 @@ async function sendAuthorised<Body>(path: string, body: object | undefined): Pro
     const response = await send(path, body);
     const content = await response.json().catch(() => ({}));
     if (response.ok) return content as Body;
+    if (isAddonPanel && response.status === 401 && !content.code) {
+      throw new Error("the session of Home Assistant has ended; reload the page");
+    }
     const message = String(content.message ?? content.error ?? `HTTP status ${response.status}`);
     // No token overrides http-read-only, which has the same status and code.
     if (response.status !== 401 && !(response.status === 403 && message.includes("token"))) throw new Error(message);

@@ -31,5 +31,10 @@ configuration:
     description: >-
       Each value becomes the file /run/qres/secrets/NAME, for settings such as
       mqtt-credentials-file.
+  export:
+    name: Export instead of recording
+    description: >-
+      At the next start, write all data to export.tar.gz in the add-on's
+      configuration directory, and stop.
 network:
   8086/tcp: InfluxDB and HTTP API for other machines; requires a token

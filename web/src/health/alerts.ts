@@ -57,6 +57,7 @@ const CAUSES: Record<string, string> = {
   reload: "Configuration",
   rule: "Rule",
   target: "Notifications to",
+  uplink: "Radio sensors",
 };
 
 function namesOf(stream: string, series: string) {

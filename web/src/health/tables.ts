@@ -215,7 +215,11 @@ export function deviceRows({ status, time }: Said, problems: Problem[]): Row[] {
           Date.parse(one.last_frame) >= start - 1000,
           timestamp(Date.parse(one.last_frame)),
           amounts([one.rows_received, "row", "decoded"], [one.rows_repaired, "row", "repaired"]),
-          amounts([one.rows_lost, "row", "lost"], [one.frames_discarded, "frame", "discarded"]),
+          amounts(
+            [one.rows_lost, "row", "lost"],
+            [one.rows_dropped, "row", "dropped by the sensor"],
+            [one.frames_discarded, "frame", "discarded"],
+          ),
           amounts([one.frames_waiting, "frame", "without a schema"], [one.frames_held, "frame", "held"]),
         ),
       ),
