@@ -35,6 +35,7 @@ HEADER = (
 )
 SCHEMA = "10m+3 temp/100 hum/100 pressure/100 wind/100"
 SPLIT = "QRES_UPLINK_SPLIT=1"
+SMALL_RING = "QRES_UPLINK_RING=256"
 ROW_COUNT = 500
 CPUS = {
     "Cortex-M0+": CortexM("cortex-m0plus"),
@@ -85,7 +86,8 @@ def measure(target: Target, directory: Path) -> Footprint:
         return [int(word, 16) for word in output.split()]
 
     stack, instructions = run(SCHEMA)
-    split_stack, _ = run(SCHEMA.replace(" ", ":split ", 1), SPLIT)
+    # With the default ring, the stack would not fit in an ATmega328P.
+    split_stack, _ = run(SCHEMA.replace(" ", ":split ", 1), SPLIT, SMALL_RING)
     split = sizes(target, 2, directory, SPLIT)
     return Footprint(
         flash=macro[0] - empty[0],

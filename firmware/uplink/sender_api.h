@@ -59,11 +59,11 @@
 #error "QRES_UPLINK_ROOM must be 8 to 255"
 #endif
 
-/* The largest frame. One that can be split holds any row. */
-#if !QRES_UPLINK_SPLIT || QRES_UPLINK_ROOM > 8 * QRES_UPLINK_COLUMNS + 20
+/* The largest frame. One that can be split holds a row (spec/uplink.md 5.4). */
+#if !QRES_UPLINK_SPLIT || QRES_UPLINK_ROOM > 10 * QRES_UPLINK_COLUMNS + 18
 #define QRES_UPLINK_FRAME_ QRES_UPLINK_ROOM
-#elif QRES_UPLINK_COLUMNS < 30
-#define QRES_UPLINK_FRAME_ (8 * QRES_UPLINK_COLUMNS + 20)
+#elif QRES_UPLINK_COLUMNS < 24
+#define QRES_UPLINK_FRAME_ (10 * QRES_UPLINK_COLUMNS + 18)
 #else
 #define QRES_UPLINK_FRAME_ (255)
 #endif
@@ -78,6 +78,7 @@
  * A sender. Its only pointer is the schema, so it may be kept in memory that
  * survives deep sleep. The members are private.
  */
+#if !QRES_UPLINK_SPLIT
 typedef struct qres_uplink {
     const char *schema;
     uint16_t wait;
@@ -93,7 +94,20 @@ typedef struct qres_uplink {
     uint8_t mark_cycle;
     uint8_t last_room; /* when the last data frame was sent */
     uint8_t is_hurried;
-#if QRES_UPLINK_SPLIT
+    uint32_t hash;   /* of the schema */
+    uint32_t number; /* of the oldest row in the ring, since boot */
+    uint32_t before_ring[QRES_UPLINK_COLUMNS]; /* the last row that left it */
+    uint32_t newest[QRES_UPLINK_COLUMNS];
+    uint8_t ring[QRES_UPLINK_RING]; /* zigzag varints of the changes */
+    uint8_t sums[QRES_UPLINK_PARITY ? 8 * (QRES_UPLINK_ROOM - 2) : 1];
+} qres_uplink;
+#else
+/* The same with further members, which would need longer code at the end. */
+typedef struct qres_uplink {
+    const char *schema;
+    uint16_t wait, ring_size, row_count, dropped;
+    uint8_t columns, group, sequence, in_group, next_sum;
+    uint8_t mark_cycle, last_room, is_hurried;
     uint8_t splits;      /* 1 if the schema has ":split" */
     uint8_t reports;     /* marks that have yet to report the latest drop */
     uint8_t drop_mask;   /* 15 if only every 16th drop hastens the mark */
@@ -101,17 +115,13 @@ typedef struct qres_uplink {
     uint16_t message_at; /* its first unsent byte */
     uint16_t message_end;
     uint32_t all_dropped;
-#endif
-    uint32_t hash;   /* of the schema */
-    uint32_t number; /* of the oldest row in the ring, since boot */
-    uint32_t before_ring[QRES_UPLINK_COLUMNS]; /* the last row that left it */
-    uint32_t newest[QRES_UPLINK_COLUMNS];
-    uint8_t ring[QRES_UPLINK_RING]; /* zigzag varints of the changes */
+    uint32_t hash, number;
+    uint32_t before_ring[QRES_UPLINK_COLUMNS], newest[QRES_UPLINK_COLUMNS];
+    uint8_t ring[QRES_UPLINK_RING];
     uint8_t sums[QRES_UPLINK_PARITY ? 8 * (QRES_UPLINK_FRAME_ - 2) : 1];
-#if QRES_UPLINK_SPLIT
     uint8_t message[7 + QRES_UPLINK_FRAME_ + 1]; /* head, frame and padding */
-#endif
 } qres_uplink;
+#endif
 
 /*
  * The initial value of a sender. `schema` must outlive it, and the receiver
@@ -122,8 +132,8 @@ typedef struct qres_uplink {
 /* clang-format off */
 #if QRES_UPLINK_SPLIT
 #define QRES_UPLINK(schema, wait) \
-    {schema, wait, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, \
-     0, {0}, {0}, {0}, {0}, {0}}
+    {schema, wait, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, \
+     {0}, {0}, {0}, {0}, {0}}
 #else
 #define QRES_UPLINK(schema, wait) \
     {schema, wait, QRES_UPLINK_SPLIT_IS_REQUIRED_FOR_(schema), \
@@ -199,19 +209,29 @@ static inline uint16_t qres_uplink_wrap_line(char *out, const char *device,
 
 /* ---- implementation: names that end with "_" are private ---------------- */
 
-/* 0, or an error if the compiler finds ":split". Only GCC can search a text. */
-#if defined(__GNUC__) && __GNUC__ >= 7 && !defined(__clang__)
-uint16_t qres_uplink_refuse_(void) __attribute__((
-    error("a schema with :split requires #define QRES_UPLINK_SPLIT 1")));
-#define QRES_UPLINK_HAS_SPLIT_(text) (__builtin_strstr(text, ":split") ? 1 : 0)
-#define QRES_UPLINK_SPLIT_IS_REQUIRED_FOR_(text)                               \
-    (uint16_t)((__builtin_constant_p(QRES_UPLINK_HAS_SPLIT_(text))             \
-                    ? QRES_UPLINK_HAS_SPLIT_(text)                             \
-                    : 0)                                                       \
-                   ? qres_uplink_refuse_()                                     \
-                   : 0)
-#else
+/*
+ * Always a constant 0, but it overflows with a warning if the schema has
+ * ":split". Only GCC can search a text while it compiles.
+ */
+#if !defined(__GNUC__) || __GNUC__ < 7 || defined(__clang__) ||                \
+    (defined(__cplusplus) && __cplusplus < 201103)
 #define QRES_UPLINK_SPLIT_IS_REQUIRED_FOR_(text) 0
+#else
+#define QRES_UPLINK_SPLIT_IS_REQUIRED_FOR_(text)                               \
+    QRES_UPLINK_NARROW_(                                                       \
+        (__builtin_constant_p(!__builtin_strstr(text, ":split"))               \
+             ? !!__builtin_strstr(text, ":split")                              \
+             : 0)                                                              \
+            ? 65536                                                            \
+            : 0)
+#ifdef __cplusplus
+/* In braces, the overflow would be an error. */
+static constexpr uint16_t QRES_UPLINK_NARROW_(uint16_t number) {
+    return number;
+}
+#else
+#define QRES_UPLINK_NARROW_(number) (number)
+#endif
 #endif
 
 #include "sender_coder.h"

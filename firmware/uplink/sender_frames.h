@@ -164,6 +164,15 @@ static inline unsigned qres_uplink_announce_(qres_uplink *up, uint8_t *out) {
     return 5;
 }
 
+/* A splitting sender raises coder->room above the payload size. */
+#if QRES_UPLINK_SPLIT
+#define QRES_UPLINK_PAYLOAD_    room
+#define QRES_UPLINK_MAY_UNMARK_ (is_marked && !keeps_mark)
+#else
+#define QRES_UPLINK_PAYLOAD_    coder->room
+#define QRES_UPLINK_MAY_UNMARK_ is_marked
+#endif
+
 /* Returns 0 if no data frame is due. The caller writes the first bytes. */
 static inline unsigned qres_uplink_data_(qres_uplink *up,
                                          struct qres_uplink_coder_ *coder,
@@ -177,11 +186,6 @@ static inline unsigned qres_uplink_data_(qres_uplink *up,
     unsigned room = coder->room;
     unsigned capacity = room - 4; /* of the pieces, after the checksum */
     int keeps_mark = up->reports;
-#define QRES_UPLINK_PAYLOAD_    room
-#define QRES_UPLINK_MAY_UNMARK_ (is_marked && !keeps_mark)
-#else
-#define QRES_UPLINK_PAYLOAD_    coder->room
-#define QRES_UPLINK_MAY_UNMARK_ is_marked
 #endif
 
     while (count == 0) {

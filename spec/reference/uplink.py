@@ -446,7 +446,7 @@ class SplittingSender(Sender):
         self, text: str, wait: int, room: int = 51, ring: int = 512, columns: int = 8
     ) -> None:
         super().__init__(text, wait, room, ring)
-        self.frame_max = min(max(room, 8 * columns + 20), 255)
+        self.frame_max = min(max(room, 10 * columns + 18), 255)
         self.sums = [bytearray(self.frame_max - 2) for _ in range(8)]
         self.until_mark = self.reports = self.pieces = 0
         self.is_overloaded = False

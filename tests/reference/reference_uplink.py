@@ -4,6 +4,7 @@
 Usage: reference_uplink.py DRIVER [SEEDS]
 """
 
+import itertools
 import random
 import subprocess
 import sys
@@ -111,7 +112,7 @@ def split_script(seed):
     """The same for a splitting sender, which may stop between any two pieces."""
     rng = random.Random(seed)
     timing, *entries = draw_schema(rng).split(" ")
-    text = " ".join([f"{timing}:split", *entries[: rng.choice([3, 30])]])
+    text = " ".join([f"{timing}:split", *entries[: rng.choice([3, 23])]])
     wait = rng.choice([0, 3, 15, 1000])
     sender = uplink.SplittingSender(text, wait, room=255, columns=32)
     schema, joiner, rows, received = sender.schema, uplink.Joiner(), [], 0
@@ -166,14 +167,15 @@ def overload_script():
 
 
 def largest_rows_script():
-    """The worst rows for the most columns, in the smallest pieces."""
-    for count, reach in ((30, 0), (32, 12)):
-        text = "1s+1:split" + "".join(f" c{i}=0,{reach}" for i in range(count))
-        sender = uplink.SplittingSender(text, 0, room=255, columns=32)
-        yield f"s 0 {text}", None
-        yield "a" + f" {LIMIT}" * count, None
-        for packet in sender.send([LIMIT] * count, 5):
-            yield "p 5", f"{packet.hex()} 0"
+    """Saturated values, which can exhaust the coder's precision in every column."""
+    for count, reaches in ((23, range(12)), (29, range(12, 20))):
+        for reach, value in itertools.product(reaches, (LIMIT, -LIMIT)):
+            text = "1s+1:split" + "".join(f" c{i}=0,{reach}" for i in range(count))
+            sender = uplink.SplittingSender(text, 0, room=255, columns=32)
+            yield f"s 0 {text}", None
+            yield "a" + f" {value}" * count, None
+            for packet in sender.send([value] * count, 5):
+                yield "p 5", f"{packet.hex()} 0"
 
 
 def main():

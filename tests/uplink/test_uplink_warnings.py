@@ -70,7 +70,7 @@ def compiles(target, limits, calls):
             assert not needed, f"the header needs a library: {needed}"
 
 
-def refuses_split_without_the_macro(standard):
+def warns_of_split_without_the_macro(standard):
     target = Target("gcc", [f"-std={standard}", "-c"])
     sender = 'qres_uplink up = QRES_UPLINK("60s:split x", 15);'
     compiles(target, "SPLIT=1", sender)
@@ -79,7 +79,8 @@ def refuses_split_without_the_macro(standard):
     except platforms.Failure as failure:
         assert "QRES_UPLINK_SPLIT" in str(failure), failure
     else:
-        raise AssertionError("it compiles")
+        raise AssertionError("there is no warning")
+    compiles(Target("gcc", [*target.flags, "-Wno-overflow"]), "", sender)
 
 
 def cases():
@@ -95,8 +96,8 @@ def cases():
                 split = partial(compiles, target, f"{limits} SPLIT=1", CALLS[calls])
                 yield f"{name}, splitting", split
     for standard in ("c99", "c++17"):
-        refusal = partial(refuses_split_without_the_macro, standard)
-        yield f"gcc -std={standard} refuses :split without the macro", refusal
+        warning = partial(warns_of_split_without_the_macro, standard)
+        yield f"gcc -std={standard} warns of :split without the macro", warning
 
 
 if __name__ == "__main__":

@@ -15,7 +15,7 @@
 #define RING_UNIT         64 /* bytes, to which a proposed ring is rounded up */
 
 /* With more columns, a smaller reach could make a row exceed any frame. */
-#define SPLIT_COLUMN_COUNT 30
+#define SPLIT_COLUMN_COUNT 23
 #define SPLIT_REACH_MIN    12
 
 struct evaluation {
