@@ -150,10 +150,13 @@ int database_stream_for_write(const char *state, const char *database,
                               char stream[STREAM_NAME_SIZE],
                               struct fault *fault);
 
-/* As stream_name_resolve(), but cpu@db@policy finds cpu if that owns it. */
+/*
+ * As stream_name_resolve(), but cpu@db@policy finds cpu if that owns it, and
+ * text.text finds the measurement of that name if there is no stream `text`.
+ */
 bool database_resolve_stream(const char *state, const char *typed,
                              char stream[STREAM_NAME_SIZE]);
-/* Whether `typed` resolves to this stored name. */
+/* Whether `typed` resolves to this stored name, or is its measurement. */
 bool database_names_stream(const char *state, const char *typed,
                            const char *stream);
 

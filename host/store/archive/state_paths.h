@@ -47,6 +47,9 @@ int archive_make_folder(char *path, struct fault *fault);
 
 /* False if the name is empty or too long. */
 bool stream_name_escape(struct qres_cell name, char out[STREAM_NAME_SIZE]);
+/* The same for the start of a string, which keeps the @ if it is qualified. */
+bool stream_name_escape_typed(struct qres_cell name,
+                              char out[STREAM_NAME_SIZE]);
 /* Whether it is a valid name of a directory in STATE/archive. */
 bool stream_name_is_stored(const char *stored);
 /* Whether a stored name is that of STREAM.text or STREAM.hours. */

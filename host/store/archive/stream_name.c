@@ -100,6 +100,13 @@ bool stream_name_is_stored(const char *stored) {
            stored[0] != '.';
 }
 
+bool stream_name_escape_typed(struct qres_cell name,
+                              char out[STREAM_NAME_SIZE]) {
+    return (is_qualified((const char *)name.text)
+                ? escape_qualified
+                : stream_name_escape)(name, out);
+}
+
 bool stream_name_resolve(const char *typed, char out[STREAM_NAME_SIZE]) {
     struct qres_cell name = {(const uint8_t *)typed, strlen(typed)};
     const char *suffix = strrchr(typed, '.');
@@ -113,8 +120,7 @@ bool stream_name_resolve(const char *typed, char out[STREAM_NAME_SIZE]) {
         suffix = "";
     }
     name.size -= strlen(suffix);
-    if (!(is_qualified(typed) ? escape_qualified : stream_name_escape)(name,
-                                                                       out)) {
+    if (!stream_name_escape_typed(name, out)) {
         return false;
     }
     memcpy(out + strlen(out), suffix, strlen(suffix) + 1);

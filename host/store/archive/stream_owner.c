@@ -436,13 +436,65 @@ static bool resolve_usual_name(struct stream_locator *locator,
     return true;
 }
 
+/* Whether a measurement of this name would be stored under another. */
+static bool is_ambiguous(const char *typed) {
+    return strstr(typed, ".text") != NULL || strstr(typed, ".hours") != NULL ||
+           (strchr(typed, '%') != NULL && stream_name_is_stored(typed));
+}
+
+/* Reads the first `size` bytes as a measurement, with no escape or suffix. */
+static bool resolve_literally(struct stream_locator *locator, const char *typed,
+                              size_t size, char stream[STREAM_NAME_SIZE]) {
+    char escaped[STREAM_NAME_SIZE];
+
+    return stream_name_escape_typed(
+               (struct qres_cell){(const uint8_t *)typed, size}, escaped) &&
+           resolve_usual_name(
+               locator, STATE_PATH("%s%s", escaped, typed + size), stream);
+}
+
+static size_t size_without_suffix(const char *name) {
+    return stream_name_is_internal(name) ? (size_t)(strrchr(name, '.') - name)
+                                         : strlen(name);
+}
+
+/* An internal stream counts as present with the stream that it belongs to. */
+static bool has_stream(struct stream_locator *locator, const char *usual) {
+    char stored[STREAM_NAME_SIZE];
+
+    return find_stored_stream(locator, usual, stored, &(struct fault){0}) ==
+               QRES_OK ||
+           find_stored_stream(
+               locator,
+               STATE_PATH("%.*s", (int)size_without_suffix(usual), usual),
+               stored, &(struct fault){0}) == QRES_OK;
+}
+
+/* text.text is the text of the stream `text`, but only if that exists. */
+static void prefer_present_stream(struct stream_locator *locator,
+                                  const char *typed,
+                                  char stream[STREAM_NAME_SIZE]) {
+    const size_t sizes[] = {strlen(typed), size_without_suffix(typed)};
+    char literal[STREAM_NAME_SIZE];
+
+    for (size_t i = 0; i < 2 && !has_stream(locator, stream); i++) {
+        if (resolve_literally(locator, typed, sizes[i], literal) &&
+            has_stream(locator, literal)) {
+            memcpy(stream, literal, strlen(literal) + 1);
+        }
+    }
+}
+
 bool database_resolve_stream(const char *state, const char *typed,
                              char stream[STREAM_NAME_SIZE]) {
     struct stream_locator locator = {.state = state};
-    bool is_valid =
-        resolve_usual_name(&locator, typed, stream) &&
-        stream_case_locate(&locator, stream, &(struct fault){0}) == QRES_OK;
+    bool is_valid = resolve_usual_name(&locator, typed, stream);
 
+    if (is_valid && is_ambiguous(typed)) {
+        prefer_present_stream(&locator, typed, stream);
+    }
+    is_valid = is_valid && stream_case_locate(&locator, stream,
+                                              &(struct fault){0}) == QRES_OK;
     stream_locator_free(&locator);
     return is_valid;
 }
@@ -452,11 +504,16 @@ bool database_names_stream(const char *state, const char *typed,
     struct stream_locator locator = {.state = state};
     char resolved[STREAM_NAME_SIZE];
     char usual[STREAM_NAME_SIZE];
-    bool is_valid = resolve_usual_name(&locator, typed, resolved);
+    bool is_named;
 
-    stream_locator_free(&locator);
     stream_case_usual(stream, usual);
-    return is_valid && strcmp(resolved, usual) == 0;
+    is_named = (resolve_usual_name(&locator, typed, resolved) &&
+                strcmp(resolved, usual) == 0) ||
+               (is_ambiguous(typed) &&
+                resolve_literally(&locator, typed, strlen(typed), resolved) &&
+                strcmp(resolved, usual) == 0);
+    stream_locator_free(&locator);
+    return is_named;
 }
 
 /* ---- durations ---------------------------------------------------------- */
