@@ -17,11 +17,13 @@ export interface Display {
   field: string;
   unit: string;
   deviceClass: string;
+  /** The words for 0 and 1, which may be empty. */
+  states: string[];
   /** Of Home Assistant. */
   isEntity: boolean;
 }
 
-type Answer = Pick<Display, "name" | "device" | "field" | "unit"> & { device_class: string; is_entity: boolean };
+type Answer = Pick<Display, "name" | "device" | "field" | "unit" | "states"> & { device_class: string; is_entity: boolean };
 
 /** A request may have 1,000 lines and 256 KiB. */
 const LINES_MAX = 1000;
@@ -67,7 +69,7 @@ function lookUp(subject: Subject): Display | undefined {
 
 function placeholder({ stream, field, key }: Subject): Display {
   const device = tagsOf(key).map(([, value]) => value).join(" ") || stream;
-  return { name: `${device} ${field}`.trim(), device, field, unit: "", deviceClass: "", isEntity: false };
+  return { name: `${device} ${field}`.trim(), device, field, unit: "", deviceClass: "", states: [], isEntity: false };
 }
 
 export const display = {

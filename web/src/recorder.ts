@@ -128,6 +128,7 @@ export interface Rule {
   pending: number;
   firing: number;
   no_readings?: number;
+  warning?: string;
   checks?: RuleCheck[];
   problem: string | null;
 }

@@ -93,12 +93,12 @@ async function loadHeld(wanted: CurveRequest[], signal: AbortSignal): Promise<Ma
     const { spans, omits_expired } = found[i]!;
     const expired = omits_expired && !series.isText ? await loadExpired(series, spans[0]?.[0] ?? series.range.to, signal) : [];
     const outages = alerts.filter((alert) => isOutage(alert) && concerns(alert, series));
-    const { unit, deviceClass, isEntity } = display.of(series);
+    const { unit, states, isEntity } = display.of(series);
     const model = behaviourOf(series);
     // A quantity may have been only 0 and 1 so far.
     const isQuantity = unit !== "" || (isEntity && /^(sensor|counter|(input_)?number)\./.test(series.stream));
     const isState = !series.draw && !isQuantity && (model ? model.kind === "state" : isEntity);
-    const curve = curveOf([...expired, ...withoutOutages(spans, outages, series.range)], isState, isEntity ? deviceClass : undefined);
+    const curve = curveOf([...expired, ...withoutOutages(spans, outages, series.range)], isState, isEntity ? states : undefined);
     curves.set(idOf(series), { ...curve, hasExpired: omits_expired });
   }
   return curves;

@@ -40,18 +40,18 @@ function splitBinary(span: Span): Span[] {
   return [[start, end, held - on, 0, 0], [start, end, on, count, 1]];
 }
 
-function timelineOf(spans: Span[], deviceClass: string | undefined): Curve {
+function timelineOf(spans: Span[], stateWords: string[] | undefined): Curve {
   const groups = groupBy(spans.flatMap(splitBinary), (span) => String(span[4] ?? "various"));
   const buckets = groups.flatMap(([, own], i) => own.map(([start, end, held, count]): Bucket => [start, i, i, i, count, end, held]));
-  const states = groups.map(([text]) => ({ text, name: stateName(text, deviceClass) }));
+  const states = groups.map(([text]) => ({ text, name: stateName(text, stateWords) }));
   return { buckets: buckets.sort(([a], [b]) => a - b), isHeld: true, states };
 }
 
 /** Words among the numbers of a measurement, such as `unavailable`, are gaps. `isState`: numbers may be off and on. */
-export function curveOf(spans: Span[], isState: boolean, deviceClass?: string): Curve {
+export function curveOf(spans: Span[], isState: boolean, stateWords?: string[]): Curve {
   const numbers = spans.filter(isNumeric);
   const words = spans.filter((span) => !isNumeric(span) && !isUnknown(String(span[4])));
-  if (isState ? words.length > 0 || numbers.every(isBinary) : words.length > numbers.length) return timelineOf(spans, deviceClass);
+  if (isState ? words.length > 0 || numbers.every(isBinary) : words.length > numbers.length) return timelineOf(spans, stateWords);
   return { isHeld: true, buckets: numbers.map(([start, end, held, count, mean, min, max]) => [start, min!, max!, Number(mean), count, end, held]) };
 }
 

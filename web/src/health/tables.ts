@@ -67,11 +67,11 @@ export function alertRow(problem: Problem): Row {
 
 export function ruleRows({ rules }: Said): Row[] {
   return worstFirst(
-    rules.map(({ name, expression, state, series, pending, firing, no_readings = 0, problem, schedule }) => {
+    rules.map(({ name, expression, state, series, pending, firing, no_readings = 0, problem, warning, schedule }) => {
       const sizes = { matching: series, firing, pending, "without readings": no_readings };
       const counts = Object.entries(sizes).map(([word, size]) => size > 0 && `${count(size)} ${word}`);
       const pause = schedule?.is_open === false && `outside its schedule until ${timestamp(schedule.until_ms)} (its hours are in ${schedule.time_zone})`;
-      const summary = [...counts, pause, problem && withLabels(problem)].filter(Boolean).join(", ");
+      const summary = [...counts, pause, problem && withLabels(problem), warning].filter(Boolean).join(", ");
       const shown = RULE_STATES[no_readings > 0 && firing === 0 ? "no_readings" : state] ?? "unknown";
       return { name, states: [shown], cells: [withLabels(expression), summary || "none matching"] };
     }),
