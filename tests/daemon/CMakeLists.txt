@@ -255,7 +255,7 @@ if(curl AND mosquitto AND http_server)
   recorder_test(forward GROUP extended)
   recorder_tests(peers late_rows)
   recorder_tests(peers forward_databases forward_fields forward_mqtt
-                 notification_targets alert_mishaps alert_tutorial)
+                 notification_targets alert_mishaps alert_tutorial entity_rules)
   recorder_test(notification_groups GROUP peers)
   recorder_test(notification_quota GROUP slow)
   recorder_tests(peers statestream unprotected)

@@ -86,7 +86,7 @@ def the_rules_of_the_guide_match_their_devices(node):
         "zigbee,device=front contact=false\n"
         "zigbee,device=sink water_leak=true\n"
         "tasmota,device=tv ENERGY.Power=3\n"
-        "%,domain=sensor,entity_id=lock_battery value=5\n"
+        '%,domain=sensor,entity_id=lock_battery value=5,device_class_str="battery"\n'
         "%,domain=sensor,entity_id=cpu value=5\n"
         "binary_sensor.garage_door,domain=binary_sensor,entity_id=garage_door value=1")
     expect({rule["name"]: " ".join(each["state"] for each in rule["checks"])

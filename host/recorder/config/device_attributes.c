@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "series_settings.h"
 #include "state_file.h"
 #include "utf8.h"
 #include "wall_clock.h"
@@ -420,6 +421,9 @@ void display_names_open(struct display_names *names,
     size_t at = 0;
 
     *names = (struct display_names){.settings = settings, .state = state};
+    if (settings != NULL) {
+        series_settings_use_names(settings, names);
+    }
     (void)state_file_read(STATE_PATH(NAMES_PATH, state), &text,
                           &(struct fault){0});
     while ((line = state_file_line(&text, &at)) != NULL && at <= text.size) {

@@ -54,6 +54,7 @@ struct display_names {
     ARRAY(struct device_attributes) devices; /* numbered like the ids */
     uint64_t recent[256];                    /* see display_names_is_due() */
     uint32_t class_changes;                  /* counts them */
+    uint32_t applied_class_changes;          /* to the `series` settings */
     bool has_changed;
     bool is_saving;
     uint32_t save_count;

@@ -80,6 +80,8 @@ static const char *parse_tags(struct series_selector *selector,
             return "expected } after the tags";
         }
         tag->name = qres_cell_of(word_reader_take(reader, "=,}!"));
+        tag->is_class = qres_cell_is(tag->name, "device_class");
+        selector->has_class |= tag->is_class;
         tag->is_negated = word_reader_skip(reader, "!");
         if (tag->name.size == 0 || !word_reader_skip(reader, "=") ||
             word_reader_skip(reader, "~") || word_reader_skip(reader, "=")) {
@@ -185,13 +187,24 @@ const char *series_selector_field(const struct series_selector *selector,
     return NULL;
 }
 
-bool series_selector_has_tags(const struct series_selector *selector,
-                              struct qres_cell key) {
+struct qres_cell selector_tag_value(const struct selector_tag *tag,
+                                    struct series_key_reader *reader,
+                                    struct qres_cell key,
+                                    struct qres_cell device_class) {
+    struct qres_cell value = series_key_value(reader, key, tag->name);
+
+    return value.size == 0 && tag->is_class ? device_class : value;
+}
+
+bool series_selector_has_device(const struct series_selector *selector,
+                                struct qres_cell key,
+                                struct qres_cell device_class) {
     struct series_key_reader reader;
 
     for (size_t i = 0; i < selector->tag_count; i++) {
         const struct selector_tag *tag = &selector->tags[i];
-        struct qres_cell value = series_key_value(&reader, key, tag->name);
+        struct qres_cell value =
+            selector_tag_value(tag, &reader, key, device_class);
         bool is_match = value.size != 0
                             ? name_pattern_matches(tag->pattern, value)
                             : tag->pattern[0] == '\0';
@@ -203,12 +216,18 @@ bool series_selector_has_tags(const struct series_selector *selector,
     return true;
 }
 
+bool series_selector_has_tags(const struct series_selector *selector,
+                              struct qres_cell key) {
+    return series_selector_has_device(selector, key, qres_cell_of(""));
+}
+
 bool series_selector_matches(const struct series_selector *selector,
                              const char *state, const char *stream,
-                             struct qres_cell field, struct qres_cell key) {
+                             struct qres_cell field, struct qres_cell key,
+                             struct qres_cell device_class) {
     const char *pattern;
 
-    if (!series_selector_has_tags(selector, key)) {
+    if (!series_selector_has_device(selector, key, device_class)) {
         return false;
     }
     pattern = series_selector_field(selector, state, stream);

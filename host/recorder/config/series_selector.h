@@ -13,6 +13,8 @@
 
 #include "base_collections.h"
 
+struct series_key_reader;
+
 #define SELECTOR_TAG_MAX 16
 #define WORD_BLANKS      " \t"
 /* The wildcard in a parsed pattern. A selector has no line feed of its own. */
@@ -38,9 +40,11 @@ struct series_selector {
         struct qres_cell name;
         const char *pattern;
         bool is_negated;
+        bool is_class;
     } tags[SELECTOR_TAG_MAX];
     size_t tag_count;
     bool has_braces;
+    bool has_class; /* a tag is device_class, which an attribute can supply */
 };
 
 /*
@@ -64,8 +68,18 @@ const char *series_selector_field(const struct series_selector *selector,
 /* A selector without a field matches all. An empty field is the device. */
 bool series_selector_matches(const struct series_selector *selector,
                              const char *state, const char *stream,
-                             struct qres_cell field, struct qres_cell key);
+                             struct qres_cell field, struct qres_cell key,
+                             struct qres_cell device_class);
 
+/* `device_class` stands in for the tag of that name, if the key lacks it. */
+struct qres_cell selector_tag_value(const struct selector_tag *tag,
+                                    struct series_key_reader *reader,
+                                    struct qres_cell key,
+                                    struct qres_cell device_class);
+bool series_selector_has_device(const struct series_selector *selector,
+                                struct qres_cell key,
+                                struct qres_cell device_class);
+/* The same for a device without a class. */
 bool series_selector_has_tags(const struct series_selector *selector,
                               struct qres_cell key);
 bool name_pattern_matches(const char *pattern, struct qres_cell name);

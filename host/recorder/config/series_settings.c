@@ -24,6 +24,7 @@
 struct series_setting {
     struct series_setting *next;
     struct series_selector selector;
+    const struct display_names *names; /* for its device class; or NULL */
     struct series_property {
         const char *name;
         const char *value;
@@ -200,10 +201,15 @@ struct series_options series_options_find(const struct settings *settings,
 
     for (; setting != NULL; setting = setting->next) {
         const struct series_selector *selector = &setting->selector;
+        const struct qres_cell device_class =
+            selector->has_class
+                ? display_names_class(setting->names, stream, key)
+                : qres_cell_of("");
 
-        if (series_selector_matches(selector, state, stream, field, key)) {
-            bool is_device = series_selector_matches(selector, state, stream,
-                                                     qres_cell_of(""), key);
+        if (series_selector_matches(selector, state, stream, field, key,
+                                    device_class)) {
+            bool is_device = series_selector_matches(
+                selector, state, stream, qres_cell_of(""), key, device_class);
 
             setting->has_matched = true;
             for (size_t i = 0; i < setting->property_count; i++) {
@@ -212,6 +218,23 @@ struct series_options series_options_find(const struct settings *settings,
         }
     }
     return options;
+}
+
+void series_settings_use_names(const struct settings *settings,
+                               const struct display_names *names) {
+    for (struct series_setting *each = settings->series; each != NULL;
+         each = each->next) {
+        each->names = names;
+    }
+}
+
+bool series_settings_need_classes(const struct settings *settings) {
+    const struct series_setting *each = settings->series;
+
+    while (each != NULL && !each->selector.has_class) {
+        each = each->next;
+    }
+    return each != NULL;
 }
 
 void series_settings_log_unmatched(const struct settings *settings) {

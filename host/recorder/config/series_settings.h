@@ -11,6 +11,7 @@
 
 #include "base_collections.h"
 
+struct display_names;
 struct settings;
 
 enum reporting { REPORTING_UNKNOWN, REPORTING_SAMPLED, REPORTING_ON_CHANGE };
@@ -45,5 +46,10 @@ struct series_options series_options_find(const struct settings *settings,
                                           struct qres_cell key);
 /* Logs the settings that no such call has found. */
 void series_settings_log_unmatched(const struct settings *settings);
+/* From now on, selectors take device classes from `names`, or NULL. */
+void series_settings_use_names(const struct settings *settings,
+                               const struct display_names *names);
+/* Whether a change of a device class can change the options. */
+bool series_settings_need_classes(const struct settings *settings);
 
 #endif

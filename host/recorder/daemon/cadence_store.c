@@ -402,6 +402,7 @@ void cadence_store_tick(struct cadence_store *store) {
         store->move_count = hook->behaviours->move_count;
         series_end_moved_alerts(&hook->alerts, hook->behaviours);
     }
+    series_apply_classes(hook);
     if (store->ticks % CLAIM_TICKS == 0) {
         withdraw_claimed(store->set);
     }

@@ -323,6 +323,9 @@ static void write_rules(struct alert_query *query, const struct rule_set *set) {
         json_count(json, "pending", rule->counts[RULE_PENDING]);
         json_count(json, "firing", rule->counts[RULE_FIRING]);
         json_text(json, "problem", rule_explain(rule, text));
+        if (rule_find_warning(rule, text) != NULL) {
+            json_text(json, "warning", text);
+        }
         json_count(json, "no_readings", count_lost(rule));
         write_schedule(json, set, &set->rules.items[i]);
         if (rule->second != NULL) {

@@ -116,6 +116,7 @@ int review(const struct settings *settings, const char *state) {
     int64_t now_s = wall_clock_s();
     int64_t first_day = now_s / DAY_S - (int64_t)settings->watch_days;
     struct series_log log = {0};
+    struct display_names names; /* `series` settings can select by class */
     struct review_check check = {
         .settings = settings,
         .request = {.state = state,
@@ -136,6 +137,7 @@ int review(const struct settings *settings, const char *state) {
         visit_series_streams(NULL, state);
         return QRES_OK;
     }
+    display_names_open(&names, settings, state);
     result = sensor_review_tables(&check.request, settings, &check.tables);
     if (result == QRES_OK) {
         struct fault ignored = {0};
@@ -150,6 +152,8 @@ int review(const struct settings *settings, const char *state) {
     } else {
         news("cannot check for faulty sensors: out of memory");
     }
+    series_settings_use_names(settings, NULL);
+    display_names_close(&names);
     alert_marks_free(&check.marks);
     series_log_free(&log);
     findings_free(&check.tables);

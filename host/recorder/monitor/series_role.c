@@ -10,6 +10,7 @@
 #include <strings.h>
 
 #include "behaviour_table.h"
+#include "hook.h"
 #include "recorder_alerts.h"
 #include "wall_clock.h"
 
@@ -187,4 +188,32 @@ void series_end_moved_alerts(struct alert_store *store,
     struct exemption_sweep sweep = {store, NULL, behaviours};
 
     end_alerts(&sweep);
+}
+
+static void apply_table_settings(struct behaviour_table *table) {
+    for (size_t i = 0; i < table->entries.count; i++) {
+        struct behaviour_entry *entry = &table->entries.items[i];
+
+        entry->overrides =
+            series_options_find(table->settings, table->state, table->stream,
+                                name_table_at(&table->fields, entry->field),
+                                name_table_at(&table->keys, entry->device))
+                .overrides;
+    }
+    table->has_merged = true; /* its devices are judged again */
+}
+
+void series_apply_classes(struct hook *hook) {
+    struct display_names *names = &hook->names;
+    const struct behaviour_set *set = hook->behaviours;
+
+    if (names->applied_class_changes == names->class_changes || set == NULL ||
+        !series_settings_need_classes(set->settings)) {
+        return;
+    }
+    names->applied_class_changes = names->class_changes;
+    for (size_t i = 0; i < set->tables.count; i++) {
+        apply_table_settings(set->tables.items[i]);
+    }
+    series_end_exempt_alerts(&hook->alerts, set->settings);
 }

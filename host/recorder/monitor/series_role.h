@@ -13,6 +13,7 @@
 
 struct alert_store;
 struct behaviour_set;
+struct hook;
 
 enum alerting_role {
     ROLE_LEVEL,   /* such as a temperature; every detector applies */
@@ -40,5 +41,7 @@ void series_end_exempt_alerts(struct alert_store *store,
 /* The same for the series that entities have left. */
 void series_end_moved_alerts(struct alert_store *store,
                              const struct behaviour_set *behaviours);
+/* Once a second: applies the `series` settings to devices with a new class. */
+void series_apply_classes(struct hook *hook);
 
 #endif

@@ -38,13 +38,15 @@ static void suggest_name(struct rule *rule, enum rule_match match,
     }
 }
 
-static void suggest_tags(struct rule *rule, struct qres_cell key) {
+static void suggest_tags(struct rule *rule, struct qres_cell key,
+                         struct qres_cell device_class) {
     const struct series_selector *selector = &rule->setting->selector;
     struct series_key_reader reader;
 
     for (size_t i = 0; i < selector->tag_count; i++) {
         const struct selector_tag *tag = &selector->tags[i];
-        struct qres_cell value = series_key_value(&reader, key, tag->name);
+        struct qres_cell value =
+            selector_tag_value(tag, &reader, key, device_class);
         /* Home Assistant shows "sensor.freezer", but sends "freezer". */
         const char *dot = qres_cell_is(tag->name, "entity_id")
                               ? strchr(tag->pattern, '.')
@@ -424,12 +426,14 @@ static void check_presence(struct rule_set *set, struct rule *rule,
 
 /* ---- rows --------------------------------------------------------------- */
 
-static bool has_tags(struct rule *rule, struct qres_cell key) {
-    bool is_selected = series_selector_has_tags(&rule->setting->selector, key);
+static bool has_tags(struct rule *rule, struct qres_cell key,
+                     struct qres_cell device_class) {
+    bool is_selected =
+        series_selector_has_device(&rule->setting->selector, key, device_class);
 
     rule_note_match(rule, is_selected ? MATCH_TAGS : MATCH_STREAM);
     if (rule->match == MATCH_STREAM && rule->near_tries < NEAR_TRIES_MAX) {
-        suggest_tags(rule, key);
+        suggest_tags(rule, key, device_class);
     }
     return is_selected;
 }
@@ -446,8 +450,9 @@ static bool is_field(const struct rule_binding *binding,
 /* Returns whether the rule needs the fields of the row. */
 static bool check_device(struct rule_set *set,
                          const struct rule_binding *binding,
-                         const struct rule_row *row, struct qres_cell key) {
-    if (!has_tags(binding->rule, key)) {
+                         const struct rule_row *row, struct qres_cell key,
+                         struct qres_cell device_class) {
+    if (!has_tags(binding->rule, key, device_class)) {
         return false;
     }
     if (binding->field.size == 0) {
@@ -517,6 +522,24 @@ static void check_fields(struct rule_set *set, struct rule_binding *binding,
     }
 }
 
+void rule_check_row(struct rule_set *set, struct rule_binding *binding,
+                    const struct rule_row *row, const struct series_row *values,
+                    struct qres_cell device_class) {
+    if (check_device(set, binding, row, values->key, device_class)) {
+        check_fields(set, binding, row, values);
+    }
+}
+
+static void put_bound_row(struct rule_set *set, struct rule_binding *binding,
+                          const struct rule_row *row,
+                          const struct series_row *values) {
+    if (binding->rule->setting->selector.has_class) {
+        rule_class_put(set, binding, row, values);
+    } else {
+        rule_check_row(set, binding, row, values, qres_cell_of(""));
+    }
+}
+
 /* Refused measurements can have any number of names, so none is kept. */
 static void check_unbound(struct rule_set *set, const struct rule_row *row,
                           const struct series_row *values) {
@@ -530,9 +553,7 @@ static void check_unbound(struct rule_set *set, const struct rule_row *row,
                                            strchr(field, PATTERN_ANY) != NULL,
                                            false};
 
-            if (check_device(set, &binding, row, values->key)) {
-                check_fields(set, &binding, row, values);
-            }
+            put_bound_row(set, &binding, row, values);
         }
     }
 }
@@ -549,9 +570,7 @@ void rule_set_put_series(struct rule_set *set, const struct rule_row *row,
         return;
     }
     for (uint32_t i = find_bindings(set, row->stream, &end); i < end; i++) {
-        if (check_device(set, &set->bindings.items[i], row, values->key)) {
-            check_fields(set, &set->bindings.items[i], row, values);
-        }
+        put_bound_row(set, &set->bindings.items[i], row, values);
     }
 }
 
@@ -560,7 +579,8 @@ static void check_cells(struct rule_set *set,
                         const struct rule_row *row, struct qres_cell header,
                         struct qres_cell cells) {
     struct series_field field = {.value.type = SERIES_STRING};
-    bool is_wanted = check_device(set, binding, row, qres_cell_of(""));
+    bool is_wanted =
+        check_device(set, binding, row, qres_cell_of(""), qres_cell_of(""));
 
     for (size_t i = 0;
          is_wanted && qres_row_next_cell(&header, ',', &field.name) &&

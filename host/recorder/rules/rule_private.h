@@ -7,6 +7,7 @@
 #define QRES_HOST_RULE_PRIVATE_H
 
 #include "behaviour.h"
+#include "behaviour_table.h"
 #include "display_names.h"
 #include "rule_report.h"
 #include "rule_set.h"
@@ -23,6 +24,13 @@ static inline int64_t rule_max(int64_t a, int64_t b) {
 }
 
 /* ==== Rule state (rule_state.c) =========================================== */
+
+/* The key in the label of a series; empty if it has none. */
+static inline struct qres_cell rule_series_tags(struct rule_subject subject) {
+    const char *device = incident_find_device(subject.series);
+
+    return qres_cell_trim(qres_cell_of(device), "{", "}");
+}
 
 /* Adds a zeroed series if it is new. NULL beyond the limit or the memory. */
 struct rule_series *rule_state_claim(struct rule_state *state,
@@ -68,11 +76,31 @@ bool rule_names_stream(const struct rule_set *set, const struct rule *rule,
 /* Whether only a * that has since been quoted can have matched the subject. */
 bool rule_was_narrowed(const struct rule *rule, struct rule_subject subject);
 
+/* Applies a row to one rule, if that selects its tags and this class. */
+void rule_check_row(struct rule_set *set, struct rule_binding *binding,
+                    const struct rule_row *row, const struct series_row *values,
+                    struct qres_cell device_class);
+
 /* How a kept value, also of another rule, would compare for a series. */
 enum rule_fit { FIT_OTHER_TYPE, FIT_UNKNOWN, FIT_ENDS, FIT_CONTINUES };
 enum rule_fit rule_try_value(const struct rule_set *set,
                              struct rule_series *series,
                              const struct rule_value *kept);
+
+/* ==== Device classes (rule_class.c) ======================================= */
+
+/* rule_check_row() for a rule that selects by class, whenever that arrives. */
+void rule_class_put(struct rule_set *set, struct rule_binding *binding,
+                    const struct rule_row *row,
+                    const struct series_row *values);
+/*
+ * For a child process: gives the set the saved classes and those in these rows,
+ * if a rule needs them. `names` starts zeroed, and the caller closes it.
+ */
+void rule_class_learn(struct rule_set *set, struct display_names *names,
+                      struct recent_rows request);
+/* Applies new classes. Returns whether it has retired a series. */
+bool rule_class_tick(struct rule_set *set, int64_t now_s);
 
 /* ==== Admission (rule_admission.c) ======================================== */
 

@@ -38,7 +38,8 @@ struct replay_track {
 
 struct replay {
     struct rule_set set; /* first, for on_stored_sample() */
-    const char *stream;  /* that is being read */
+    struct display_names names;
+    const char *stream; /* that is being read */
     bool is_table;
     bool reads_partners;
     bool has_failed;
@@ -245,8 +246,11 @@ static void read_stream(struct replay *replay, const char *stream,
                                   .has_fields = true,
                                   .put = on_stored_row,
                                   .context = replay};
+    struct recent_rows latest = request;
 
     replay->stream = stream;
+    latest.end_s = end_s;
+    rule_class_learn(&replay->set, &replay->names, latest);
     if (replay->set.rules.items[0].second != NULL) {
         recent_rows_visit(&request);
     }
@@ -356,6 +360,7 @@ int rule_replay_print(char **words) {
     }
     ARRAY_FREE(&replay.tracks);
     rule_set_close(&replay.set);
+    display_names_close(&replay.names);
     rule_setting_free_list(setting);
     return replay.has_failed || fflush(stdout) != 0;
 }

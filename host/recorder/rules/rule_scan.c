@@ -44,6 +44,7 @@ struct rule_scan {
     struct rule_set set; /* first, for keep_sample() */
     const char *flags;   /* '1' for each rule without saved series */
     const char *stream;
+    struct display_names names;
     struct u32_array levels; /* of each series */
 };
 
@@ -108,6 +109,7 @@ static void scan_stream(struct rule_scan *scan, const char *stream) {
         return;
     }
     scan->stream = stream;
+    rule_class_learn(set, &scan->names, request);
     recent_rows_visit(&request);
     for (size_t i = 0; i < scan->levels.count; i++) {
         const struct rule_series *series = &set->state.series.items[i];
@@ -159,6 +161,7 @@ int rule_scan_print(char **words) {
                      (int)rule->match);
     }
     rule_set_close(&scan.set);
+    display_names_close(&scan.names);
     rule_setting_free_list(settings);
     return has_failed || fflush(stdout) != 0;
 }

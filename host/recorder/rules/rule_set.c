@@ -243,6 +243,7 @@ bool rule_set_open(struct rule_set *set, const struct settings *settings,
             return settings->rules == NULL;
         }
         set->hook = hook;
+        set->names = &hook->names;
         set->usual_targets = settings->notify_to;
         set->late_after_s = settings_late_after_s(settings);
         set->sync_s = (int64_t)settings_sync_ms(settings) / 1000;
@@ -357,6 +358,7 @@ void rule_set_tick(struct rule_set *set, enum rule_input input) {
         set->ready_s = now_s;
     }
     must_sweep |= rule_units_follow(set);
+    must_sweep |= rule_class_tick(set, now_s);
     for (size_t i = 0; i < set->rules.count; i++) {
         struct rule *rule = &set->rules.items[i];
 
@@ -421,6 +423,8 @@ void rule_set_close(struct rule_set *set) {
     ARRAY_FREE(&set->binding_ends);
     ARRAY_FREE(&set->imports_s);
     ARRAY_FREE(&set->bindings);
+    name_table_free(&set->held_ids);
+    ARRAY_FREE(&set->held);
     ARRAY_FREE(&set->unset_clocks);
     ARRAY_FREE(&set->rules);
     qres_buffer_free(&set->unquoted);

@@ -16,6 +16,8 @@
 #include "stream_monitor.h"
 
 struct child;
+struct display_names;
+struct held_value;
 struct late_load;
 struct rule_gate;
 struct rule_misfit;
@@ -230,6 +232,7 @@ struct rule {
     bool has_placeholder;
     bool has_warned;
     bool has_unit_alert; /* which explains why it may lack series */
+    char domains[2][32]; /* that share its one `entity_id`; or empty */
     struct rule_spares spares;
     struct rule_misfit *misfit; /* or NULL */
     int64_t sound_s;            /* in the run, when it last had no problem */
@@ -276,6 +279,11 @@ struct rule_set {
     struct u32_array binding_ends; /* of each stream */
     ARRAY(int64_t) imports_s;      /* likewise: the last arrival of one; or 0 */
     ARRAY(struct rule_binding) bindings;
+    const struct display_names *names; /* of device classes */
+    uint32_t class_changes;            /* of those, that have been applied */
+    struct name_table held_ids;
+    ARRAY(struct held_value) held; /* numbered likewise */
+    bool has_waiting_values;       /* among them */
     struct qres_buffer unquoted;
     struct qres_buffer unquoted_name;
 
@@ -367,6 +375,9 @@ struct rule_window rule_find_window(const struct rule_set *set,
 
 #define RULES_LOCKED_CAUSE "rule:*"
 
+/* Why the rule may check more than is meant, and the remedy: `out`, or NULL. */
+const char *rule_find_warning(const struct rule *rule,
+                              char out[HOOK_TEXT_SIZE]);
 /* After a successful start, also without rules. */
 void rule_watch_open(struct rule_set *set, struct hook *hook);
 /* Raises and ends the alerts of rules. `run_s` is the length of this run. */

@@ -6,7 +6,7 @@
  */
 #include <ctype.h>
 
-#include "rule_private.h"
+#include "rule_gate_private.h"
 #include "settings.h"
 #include "unprotected.h"
 #include "wall_clock.h"
@@ -202,6 +202,83 @@ void rule_watch_open(struct rule_set *set, struct hook *hook) {
     unprotected_visit(hook, PREFIX, restore_alert, &review);
 }
 
+/* ---- one ID in several domains ------------------------------------------ */
+
+/* A wildcard, or any tag `domain`, shows that the choice is deliberate. */
+static bool means_one_entity(const struct series_selector *selector) {
+    bool has_id = false;
+
+    for (size_t i = 0; i < selector->tag_count; i++) {
+        const struct selector_tag *tag = &selector->tags[i];
+
+        if (qres_cell_is(tag->name, "domain")) {
+            return false;
+        }
+        has_id |= qres_cell_is(tag->name, "entity_id") && !tag->is_negated &&
+                  strchr(tag->pattern, PATTERN_ANY) == NULL;
+    }
+    return has_id;
+}
+
+static void survey_domains(struct rule_set *set) {
+    for (struct rule *rule = rule_set_next(set, NULL); rule != NULL;
+         rule = rule_set_next(set, rule)) {
+        memset(rule->domains, 0, sizeof rule->domains);
+    }
+    for (size_t i = 0; i < set->state.series.count; i++) {
+        const struct rule_series *series = &set->state.series.items[i];
+        struct rule *rule = series->rule;
+        struct series_key_reader reader;
+        char name[sizeof rule->domains[0]];
+        struct qres_cell domain;
+
+        if (rule == NULL || rule->domains[1][0] != '\0' ||
+            !means_one_entity(&rule->setting->selector)) {
+            continue;
+        }
+        domain = series_key_value(
+            &reader, rule_series_tags(rule_state_subject(&set->state, series)),
+            qres_cell_of("domain"));
+        rule_text_copy(
+            STATE_PATH("%.*s", (int)domain.size, (const char *)domain.text),
+            name, sizeof name);
+        if (strcmp(name, rule->domains[0]) != 0) {
+            rule_text_copy(name, rule->domains[rule->domains[0][0] != '\0'],
+                           sizeof name);
+        }
+    }
+}
+
+const char *rule_find_warning(const struct rule *rule,
+                              char out[HOOK_TEXT_SIZE]) {
+    if (rule->domains[1][0] == '\0') {
+        rule = rule->second;
+    }
+    if (rule == NULL || rule->domains[1][0] == '\0') {
+        return NULL;
+    }
+    (void)snprintf(
+        out, HOOK_TEXT_SIZE,
+        "%s exists in both %s and %s; add domain=%s or domain=%s to "
+        "the tags, or domain=* to keep all",
+        rule->first != NULL ? "the entity_id after \"and\"" : "its entity_id",
+        rule->domains[0], rule->domains[1], rule->domains[0], rule->domains[1]);
+    return out;
+}
+
+static void review_domains(struct rule_set *set, const struct rule *rule) {
+    const char *cause = STATE_PATH(PREFIX "%s:domains", rule->setting->name);
+    char text[HOOK_TEXT_SIZE];
+
+    if (rule_find_warning(rule, text) != NULL) {
+        rule_watch_raise(set->hook, rule, cause, "matches several domains",
+                         text);
+    } else {
+        rule_watch_end(set->hook, cause, "no longer matches several domains",
+                       "");
+    }
+}
+
 /* ---- reviews ------------------------------------------------------------ */
 
 static void review_misfit(struct rule_set *set, struct rule *rule,
@@ -303,6 +380,7 @@ static void review_rule(struct rule_set *set, struct rule *rule,
 }
 
 void rule_watch_review(struct rule_set *set, int64_t run_s) {
+    survey_domains(set);
     for (size_t i = 0; set->scan == NULL && i < set->rules.count; i++) {
         struct rule *rule = &set->rules.items[i];
 
@@ -310,6 +388,7 @@ void rule_watch_review(struct rule_set *set, int64_t run_s) {
             rule_units_review(set, rule);
         }
         review_rule(set, rule, run_s);
+        review_domains(set, rule);
         if (rule->misfit != NULL) {
             review_misfit(set, rule, run_s);
         }

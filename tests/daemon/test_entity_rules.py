@@ -1,0 +1,194 @@
+#!/usr/bin/env python3
+"""test_entity_rules.py: rules, settings and names for Home Assistant's entities.
+
+Usage: test_entity_rules.py BUILD [CASE...]. Prints TAP.
+"""
+
+import json
+import sys
+
+from harness import NOON
+from mqtt_peers import Broker
+from mqtt_recorder import expect, run_cases
+from notification_peers import Webhook
+from test_display_names import look_up
+from test_notification_targets import post, start
+from test_rules import active, listing
+
+LOW = "--rule=low: *:value{device_class=battery} < 20"
+
+
+def row(entity, fields, measurement=None, age=0):
+    domain, name = entity.split(".")
+    return (f"{measurement or entity},domain={domain},entity_id={name} {fields}"
+            f" {NOON - age}\n").encode()
+
+
+def label(entity, field="value"):
+    return "{}{{domain={},entity_id={}}}".format(field, *entity.split("."))
+
+
+def checked(server, rule=0):
+    return sorted(each["series"] for each in listing(server)["rules"][rule]["checks"])
+
+
+def counters(server):
+    found = server.ask("GET", "/api/v1/behaviour").json()["streams"]
+    return sorted(each["name"] for stream in found for each in stream["series"]
+                  if each["kind"] == "counter")
+
+
+def subscribe(node, broker, *words):
+    server = start(node, "--mqtt", broker.url, "--topic=ha=ha/+domain/+entity_id/+field",
+                   *words, speed=10)
+    server.process.wait_for_log("subscribed")
+    return server
+
+
+def publish(broker, entity, state, **attributes):
+    topic = "ha/" + entity.replace(".", "/")
+    broker.publish([(f"{topic}/state", state)] * (state is not None) + [
+        (f"{topic}/{name}", json.dumps(value)) for name, value in attributes.items()])
+
+
+def a_class_selects_from_the_first_row_and_after_a_crash(node):
+    server = start(node, LOW, "--series=*:value{device_class=battery} kind=counter")
+    post(server,
+         row("sensor.phone", 'device_class_str="battery",value=5', "%")
+         + row("sensor.air", 'device_class_str="humidity",value=5', "%")
+         + row("binary_sensor.ok", 'device_class_str="battery",state="off",value=0')
+         + row("sensor.named", "value=5", "sensor__battery")
+         + b'x,device_class=battery value=5,device_class_str="power"\n'
+         + b'x,device_class=power value=5,device_class_str="battery"\n')
+    wanted = ["value{device_class=battery}", label("sensor.named"), label("sensor.phone")]
+    expect(sorted(each["series"] for each in active(server)), wanted)
+    expect(counters(server), sorted([*wanted, label("binary_sensor.ok")]))
+    node.crash(server.process)
+    (node.state / "names").unlink(missing_ok=True)
+    server = start(node, LOW.replace("20", "21"), speed=10)
+    node.wait_for(lambda: checked(server) == wanted)
+    post(server, row("sensor.phone", 'device_class_str="moisture",value=5', "%", -900))
+    node.wait_for(lambda: checked(server) == wanted[:2])
+
+
+def a_class_of_statestream_follows_the_state(node):
+    hook = Webhook()
+    with Broker(node.folder) as broker:
+        server = subscribe(node, broker, "--rule=low: ha:state{device_class=battery} < 20",
+                           "--rule=other: ha:state{device_class!=battery} = 5",
+                           "--series=ha:state{device_class=battery} kind=counter",
+                           "--webhook", hook.url)
+        publish(broker, "sensor.kuche", "5", unit_of_measurement="%",
+                device_class="battery", friendly_name="Küche")
+        expect(hook.wait(1)["title"], "Küche is below 20 %")
+        publish(broker, "sensor.late", "6")
+        publish(broker, "sensor.plain", "5")
+        expect(hook.wait(2)["title"], "Plain is 5")
+        publish(broker, "sensor.late", None, device_class="battery")
+        expect(hook.wait(3)["title"], "Late is below 20")
+        wanted = [label("sensor.kuche", "state"), label("sensor.late", "state")]
+        expect(checked(server), wanted)
+        expect(checked(server, 1), [label("sensor.plain", "state")])
+        node.wait_for(lambda: counters(server) == wanted)
+        expect(look_up(server, "ha", label("sensor.plain", "")), ("Plain", ""))
+        node.crash(server.process)
+        (node.state / "names").unlink(missing_ok=True)
+        server = subscribe(node, broker, "--rule=new: ha:state{device_class=battery} < 9")
+        node.wait_for(lambda: checked(server) == wanted)
+
+
+def one_id_in_several_domains_is_reported_once(node):
+    tags = "entity_id=door", "entity_id=door,domain=*", "entity_id=d*"
+    hook = Webhook()
+    words = [f"--rule=r{i}: *:value{{{each}}} = 7" for i, each in enumerate(tags)]
+    server = start(node, "--webhook", hook.url, *words, speed=50)
+    post(server, row("lock.door", "value=1") + row("binary_sensor.door", "value=0"))
+    expect(hook.wait(1)["title"], "The rule r0 matches several domains")
+    assert "add domain=lock or domain=binary_sensor" in hook.posts[0]["message"]
+    server.stop()
+    server = start(node, "--webhook", hook.url, *words, speed=50)
+    node.wait_for(lambda: "warning" in listing(server)["rules"][0])
+    expect([("warning" in each, each["problem"]) for each in listing(server)["rules"]],
+           [(True, None), (False, None), (False, None)])
+    server.ask("POST", "/query?q=DROP+MEASUREMENT+%22lock.door%22")
+    expect(hook.wait(2)["title"], "The rule r0 no longer matches several domains")
+
+
+def messages_have_the_word_of_the_row(node):
+    hook = Webhook()
+    words = "--webhook", hook.url, "--rule=on: *:value = 1"
+    server = start(node, *words)
+    post(server, row("lock.door", 'state="open",value=1', age=9)
+         + row("lock.door", 'state="locked",value=1', age=8)
+         + row("lock.door", 'state="open",value=1', age=7))
+    expect(hook.wait(1)["title"], "Door is open")
+    server.stop()
+    server = start(node, *words)
+    expect(active(server)[0]["text"], "on: open (value open)")
+    expect(listing(server)["rules"][0]["checks"][0]["value"], "1")
+    for count, (entity, fields, title) in enumerate((
+        ("lock.door", 'state="unlocked",value=0', "Recovered: Door is unlocked"),
+        ("person.ann", 'state="home",value=1', "Ann is home"),
+        ("person.ann", 'state="not_home",value=0', "Recovered: Ann is not home"),
+        ("binary_sensor.pump", 'device_class_str="problem",state="on",value=1',
+         "Pump: problem"),
+        ("sensor.guests", 'state_class_str="total",value=1', "Guests is 1"),
+    ), 2):
+        post(server, row(entity, fields))
+        expect(hook.wait(count)["title"], title)
+
+
+def units_come_from_the_rows(node):
+    cases = [("kvarh", "kvarh"), ("UV index", "UV index"), ("pH", "pH"), ("sensor.a", ""),
+             ("sensor", ""), ("sensor__ph", ""), ("ph", ""), ("state", ""), ("a", ""),
+             ("default", ""), ("override", "")]
+    server = start(node)
+    for measurement, _ in cases:
+        post(server, row("sensor.a", 'device_class_str="ph",value=7',
+                         measurement.replace(" ", "\\ "), age=60))
+    post(server, row("light.b", 'state="on",value=1', "default")
+         + row("sensor.b", 'unit_of_measurement_str="W",value=1', "override")
+         + row("sensor.b", 'state="error"', "kvarh")
+         + row("sensor.a", "value=7", "steps")
+         + row("weather.w", 'temperature=1,temperature_unit_str="°C"')
+         + row("weather.w", 'temperature=1,temperature_unit_str="K"', age=9000))
+    for _ in "before", "after a restart":
+        for measurement, unit in (*cases, ("steps", "steps")):
+            expect((measurement, look_up(server, measurement, label("sensor.a"))[1]),
+                   (measurement, unit))
+        expect(look_up(server, "weather.w", label("weather.w", "temperature"))[1], "°C")
+        server.stop()
+        server = start(node)
+    server.stop()
+    (node.state / "names").write_text(
+        f"{NOON}\tOld\t\tph\t\t\tkvarh\tdomain=sensor,entity_id=a\n")  # of release 0.6
+    server = start(node)
+    node.wait_for(lambda: look_up(server, "kvarh", label("sensor.a")) == ("Old", "kvarh"))
+
+
+def a_measurement_is_found_under_both_forms(node):
+    forms = {"text.text": "text%2Etext", "sensor.hours": "sensor%2Ehours",
+             "Küche.text": "K%C3%BCche%2Etext", "a%2Fb": "a%252Fb"}
+    typed = [*forms, *forms.values()]
+    server = start(node, *(f"--rule=r{i}: {name}:value = 1" for i, name in enumerate(typed)),
+                   "--series=text.text:value unit=m")
+    post(server, "".join(f"{name},d=1 value=1 {NOON - 7200}\n" for name in forms).encode())
+    expect([each["series"] for each in listing(server)["rules"]], [1] * len(typed))
+    for name in (*typed, "text.text.hours"):
+        expect((name, len(node.query(name, "--jsonl"))), (name, 1))
+    expect(look_up(server, "text.text", "value{d=1}")[1], "m")
+    post(server, f"sensor,d=2 value=1 {NOON - 7200}".encode())
+    assert "d=2" in "".join(node.query("sensor.hours")), "the summaries of sensor"
+
+
+CASES = (
+    a_class_selects_from_the_first_row_and_after_a_crash,
+    a_class_of_statestream_follows_the_state,
+    one_id_in_several_domains_is_reported_once,
+    messages_have_the_word_of_the_row,
+    units_come_from_the_rows,
+    a_measurement_is_found_under_both_forms,
+)
+
+if __name__ == "__main__":
+    sys.exit(run_cases(CASES))
