@@ -4,9 +4,11 @@
 Usage: test_table_reading.py BUILD [CASE...]. Prints TAP.
 """
 
+import json
 import os
 import socket
 import sys
+import time
 import tty
 
 from harness import free_ports, main
@@ -378,6 +380,54 @@ def repeated_fields_are_reported(node):
         assert ("repeats a name" in node.said) == (names == "id,a,a"), node.said
 
 
+def an_export_is_not_dated_today_silently(node):
+    def export(name="last_changed", start=1750000000, steps=(0, 90, 6, 96), form=str):
+        """Two devices, whose times advance only separately."""
+        return [{"id": "ab"[i % 2], "state": i, name: form(start + step)}
+                for i, step in enumerate(steps)]
+
+    def iso(seconds):
+        return time.strftime("%Y-%m-%dT%H:%M:%S.343Z", time.gmtime(seconds))
+
+    def table(rows):
+        return "".join(",".join(map(str, cells)) + "\n"
+                       for cells in (rows[0], *(row.values() for row in rows)))
+
+    def lines(rows):
+        return "".join(json.dumps(row) + "\n" for row in rows)
+
+    now = int(time.time())
+    for i, (text, has_key, name) in enumerate((
+        (table(export(form=iso)), True, "last_changed"),
+        (table(export("last_updated_ts")), True, "last_updated_ts"),
+        (table(export(start=now - 9, steps=range(4), form=iso)), True, "last_changed"),
+        (lines(export(form=iso)), True, "last_changed"),
+        (lines(export("changed", form=iso)), False, "changed"),
+        (lines(export("last_seen", form=lambda s: s * 1000)), True, "last_seen"),
+        (lines(export(steps=(0, 900, 0, 900), form=iso)), True, None),
+        (lines(export("bytes", form=int)), True, None),
+        (lines(export("time", form=iso)), True, None),
+    )):
+        node.start("--stdin", f"s{i}", *(("--key", f"s{i}=id") if has_key else ()))
+        assert node.process.finish(text) == 0
+        assert node.log.count(f"--time s{i}={name or ''}") == bool(name), (i, node.log)
+    (node.folder / "old.csv").write_text(table(export(form=iso)))
+    node.start("--follow", "f=old.csv", "--key", "f=id", "--post", "p", "--key", "p=id",
+               "--post", "live", "--key", "live=id", "--http", "0")
+    node.wait_for_log("warning: .* --time f=last_changed")
+    for stream, kind, body in (
+        ("p", "text/csv", table(export(form=iso))),
+        ("p", "application/json", json.dumps(export(form=iso))),
+        ("live", "application/json", json.dumps(
+            export(start=int(time.time()), steps=range(4), form=iso))),
+    ):
+        answer = node.request("POST", f"/api/v1/streams/{stream}/samples", body,
+                              {"Content-Type": kind}).json()
+        assert ("--time p=" in answer.get("warning", "")) == (stream == "p"), answer
+    node.stop()
+    assert "--time live" not in node.log, node.log
+
+
 CASES = (
     followed_files,
     followed_files_with_a_key,
@@ -409,6 +459,7 @@ CASES = (
     numeric_titles_are_reported,
     readings_are_not_taken_for_settings,
     repeated_fields_are_reported,
+    an_export_is_not_dated_today_silently,
 )
 
 if __name__ == "__main__":

@@ -20,16 +20,6 @@ int64_t time_zone_to_utc(const struct time_zone *zone, int64_t local_s,
 
 /* ==== Row time (row_time.c) =============================================== */
 
-/*
- * Whether `cell` is the timestamp of its row; if so, `format` receives its
- * format. `name` is that of the column and empty if it has none.
- */
-bool row_time_detect(const struct row_clock *clock, struct qres_cell name,
-                     struct qres_cell cell,
-                     char format[QRES_MOMENT_FORMAT_SIZE]);
-/* The same where the position in the line suggests a timestamp. */
-bool row_time_parse(struct qres_cell cell,
-                    char format[QRES_MOMENT_FORMAT_SIZE]);
 /* Whether a column of this name is the row's timestamp in any position. */
 bool row_time_names_row(struct qres_cell name);
 

@@ -54,6 +54,17 @@ struct row_clock {
 };
 
 /*
+ * Whether `cell` is the timestamp of its row; if so, `format` receives its
+ * format. `name` is that of the column and empty if it has none.
+ */
+bool row_time_detect(const struct row_clock *clock, struct qres_cell name,
+                     struct qres_cell cell,
+                     char format[QRES_MOMENT_FORMAT_SIZE]);
+/* The same where the position in the line suggests a timestamp. */
+bool row_time_parse(struct qres_cell cell,
+                    char format[QRES_MOMENT_FORMAT_SIZE]);
+
+/*
  * Reads a timestamp that is likely in `format`, which may be empty, but accepts
  * any other. `zone` applies if it has none; `near_s` is for time_zone_to_utc().
  */

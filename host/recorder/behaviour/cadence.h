@@ -25,6 +25,7 @@
 #define CADENCE_GAP_RANK    3  /* the two longest gaps may be outages */
 #define CADENCE_RECORD_SIZE (ALERT_TEXT_SIZE + 300)
 #define CADENCE_PATH        "%s/cadence/%s"
+#define IMPORT_TIME_PATH    "%s/imported"
 #define CADENCE_STREAM      "-" /* the subject of a stream's own record */
 
 #define RECURRENCE_PERIOD_S (15 * 86400) /* it includes two weekends */

@@ -92,6 +92,7 @@ struct hook {
     uint64_t disk_key_id; /* the `unwritten` alert that stands for all; or 0 */
     uint64_t identity;    /* of the recorder, in its `unprotected` alerts */
     bool has_stored_rows; /* in this run */
+    int64_t imported_s;   /* when history last arrived, in any run; or 0 */
     struct display_names names;
     struct alert_store alerts;
     struct behaviour_set *behaviours; /* or NULL */
@@ -103,6 +104,10 @@ struct hook {
     const struct availability *entities; /* NULL without MQTT */
     enum entity_state (*find_entity)(const struct availability *entities,
                                      struct alert_key key);
+    const struct source_set *sources; /* or NULL */
+    /* Whether a stored row's device has never been live; set with `sources`. */
+    bool (*is_imported)(const struct source_set *sources, const char *stream,
+                        const char *label, int64_t time_s);
     /* Whether a rule reports the same outage; set with `rules`. */
     bool (*is_redundant)(const struct rule_set *rules,
                          const struct alert *incident);

@@ -28,6 +28,40 @@
 #define SAVE_TICKS_MAX   3600
 #define SAVE_TICK_SIZE   1000 /* bytes per second, which limits the wear */
 
+/* ---- imports ------------------------------------------------------------ */
+
+/* A device that has been live is in the saved cadences, or has later rows. */
+static bool is_imported(const struct source_set *set, const char *stream,
+                        const char *label, int64_t time_s) {
+    const struct source *source = source_set_find(set, stream);
+    const char *device = strchr(label, '{');
+
+    if (time_s > set->config.hook->imported_s) {
+        return false;
+    }
+    if (source == NULL) {
+        return true;
+    }
+    return (size_t)(source - set->sources) >= set->settings->count &&
+           (device != NULL
+                ? name_table_find(&source->stream.monitor.silence.labels,
+                                  qres_cell_of(device)) == NAME_NONE
+                : source->stream.cadence.last_s == 0);
+}
+
+static void save_import_time(struct cadence_store *store) {
+    int64_t time_s = store->set->config.hook->imported_s;
+    char text[24];
+
+    (void)snprintf(text, sizeof text, "%lld\n", (long long)time_s);
+    if (time_s != store->imported_s &&
+        state_file_cache(STATE_PATH(IMPORT_TIME_PATH, store->set->config.state),
+                         qres_cell_of(text), 0,
+                         &(struct fault){0}) == QRES_OK) {
+        store->imported_s = time_s;
+    }
+}
+
 /* ---- restoring ---------------------------------------------------------- */
 
 static struct source *find_or_restore(struct cadence_store *store,
@@ -52,7 +86,9 @@ static void restore_record(struct cadence_store *store, const char *stream,
 
     store->breaks =
         subject == NULL ? cadence.breaks : (struct cadence_breaks){0};
-    if (subject == NULL || !cadence_is_current(&cadence, store->start_s)) {
+    if (subject == NULL || !cadence_is_current(&cadence, store->start_s) ||
+        (saved_s == 0 &&
+         is_imported(store->set, stream, subject, cadence.last_s))) {
         return;
     }
     source = is_stream ? find_or_restore(store, stream)
@@ -119,6 +155,10 @@ void cadence_store_open(struct cadence_store *store, struct source_set *set) {
     store->set = set;
     store->start_s = wall_clock_s();
     store->save_tick = SAVE_TICKS_MIN;
+    store->imported_s = behaviour_read_import_time(state);
+    set->config.hook->imported_s = store->imported_s;
+    set->config.hook->sources = set;
+    set->config.hook->is_imported = is_imported;
     for (size_t i = 0; i < settings->count; i++) {
         load_file(store, settings->streams[i].name);
         measurement_input_list(&set->sources[i], &fed);
@@ -389,6 +429,7 @@ void cadence_store_tick(struct cadence_store *store) {
         return;
     }
     hook = store->set->config.hook;
+    save_import_time(store);
     if (++store->ticks == SCAN_TICK && store->unscanned.count != 0) {
         start_scan(store, store->start_s);
     }
@@ -417,6 +458,8 @@ void cadence_store_stop(struct cadence_store *store) {
 
 void cadence_store_close(struct cadence_store *store) {
     if (store->set != NULL) {
+        save_import_time(store);
+        store->set->config.hook->sources = NULL;
         (void)collect_files(store, 0);
         write_files(store);
         end_save(store);

@@ -207,6 +207,7 @@ struct cadence_store {
 
     uint32_t save_tick;
     int64_t saved_s;
+    int64_t imported_s;               /* as saved */
     ARRAY(struct cadence_file) files; /* the worker's while `is_busy` */
     struct fault fault;               /* the worker's */
     bool is_busy;

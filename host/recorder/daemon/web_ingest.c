@@ -44,11 +44,13 @@ struct web_write {
     uv_timer_t timer; /* starts the next slice, or ends the wait for the disk */
     ARRAY(struct mark) marks; /* those not reached yet */
     bool is_post; /* to a named stream; its one slice has `line_count` rows */
+    const char *warning;     /* about its rows; or NULL */
     struct qres_buffer body; /* empty once it is parsed */
     size_t body_size;
     uint64_t sliced_ms;    /* when the last slice was parsed */
     struct qres_cell rest; /* of the body */
     bool is_prometheus;    /* its samples count as lines */
+    bool is_import;
     struct remote_write samples;
     int64_t now_ns;
     int64_t precision_ns;
@@ -140,7 +142,7 @@ static void refuse(struct web_write *write, unsigned status, const char *code,
 }
 
 static void acknowledge(struct web_write *write, bool is_safe) {
-    char text[sizeof write->rejection.reason + 100];
+    char text[6 * UNUSED_TIME_WARNING_SIZE]; /* JSON may escape each byte */
 
     http_wait(write->exchange, &(struct http_worker){0});
     if (write->is_post) {
@@ -149,6 +151,9 @@ static void acknowledge(struct web_write *write, bool is_safe) {
         json_open_compact(&json, NULL, '{');
         json_count(&json, "rows", write->line_count);
         json_bool(&json, "safe", is_safe);
+        if (write->warning != NULL) {
+            json_text(&json, "warning", write->warning);
+        }
         json_close(&json, '}');
         http_answer(write->exchange, is_safe ? 200 : 202, HTTP_JSON, text,
                     json.size);
@@ -362,7 +367,8 @@ static void on_slice(uv_timer_t *timer) {
         .set = set,
         .now_s = wall_clock_s(),
         .protocol = write->is_prometheus ? "prometheus" : "influx",
-        .writer = write->writer};
+        .writer = write->writer,
+        .is_import = write->is_import};
     struct fault fault = {0};
 
     http_extend_timeout(write->exchange, WAIT_MAX_S);
@@ -481,6 +487,8 @@ static void begin_slices(const struct web_call *call, int64_t precision_ns,
         write->now_ns = wall_clock_ns();
         write->precision_ns = precision_ns;
         write->is_prometheus = is_prometheus;
+        write->is_import =
+            strcmp(web_influx_parameter(call->request, "history"), "yes") == 0;
         on_slice(&write->timer);
     }
 }
@@ -635,10 +643,12 @@ void web_post(const struct web_call *call) {
     struct fault fault = {0};
     enum post_format format = POST_JSON;
     struct web_write *write = source != NULL ? begin_write(call) : NULL;
+    uint64_t export_count;
 
     if (write == NULL) {
         return;
     }
+    export_count = source->time.unused.export_count;
     if (!find_format(call->request->type, &format)) {
         refuse(write, 415, "type",
                "unsupported Content-Type: expected application/json, "
@@ -647,6 +657,9 @@ void web_post(const struct web_call *call) {
     } else if (source->type->post(source, format, body, &write->line_count,
                                   &fault) == QRES_OK) {
         write->is_post = true;
+        if (source->time.unused.export_count != export_count) {
+            write->warning = source->time.unused.warning;
+        }
         write->body_size = body.size;
         if (skip_sync(write, &source->stream)) {
             acknowledge(write, false);

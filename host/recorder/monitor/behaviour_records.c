@@ -237,15 +237,35 @@ struct relearning {
     struct series_budget budget;
     struct series_index index;
     struct u32_array entries; /* for each series of the index */
+    int64_t imported_s;
 };
+
+int64_t behaviour_read_import_time(const char *state) {
+    struct qres_buffer text = {0};
+    int64_t time_s;
+
+    (void)state_file_read(STATE_PATH(IMPORT_TIME_PATH, state), &text,
+                          &(struct fault){0});
+    time_s = text.data != NULL ? strtoll((const char *)text.data, NULL, 10) : 0;
+    qres_buffer_free(&text);
+    return time_s;
+}
+
+/* Imported hourly statistics do not show how often a sensor reports. */
+static bool is_statistic(const struct series_row *row, int64_t imported_s) {
+    int64_t offset_ns = row->time_ns % (3600 * SERIES_SECOND_NS);
+
+    return imported_s != 0 && series_seconds(row->time_ns) <= imported_s &&
+           (offset_ns == 0 || offset_ns == 3599 * SERIES_SECOND_NS);
+}
 
 static void on_stored_row(void *context, const struct series_row *row,
                           bool is_table) {
     struct relearning *own = context;
     const uint32_t *numbers;
 
-    (void)is_table;
-    if (series_index_add(&own->index, &own->budget, row, &numbers,
+    if ((!is_table && is_statistic(row, own->imported_s)) ||
+        series_index_add(&own->index, &own->budget, row, &numbers,
                          &(struct fault){0}) != QRES_OK) {
         return;
     }
@@ -267,10 +287,11 @@ static void on_stored_row(void *context, const struct series_row *row,
 void behaviour_table_learn(struct behaviour_table *table, int64_t end_s,
                            uint64_t row_count) {
     struct behaviour_table fresh = {0};
-    struct relearning own = {.table = &fresh,
-                             .budget.max = table->budget != NULL
-                                               ? table->budget->max
-                                               : LOAD_ROW_COUNT};
+    struct relearning own = {
+        .table = &fresh,
+        .imported_s = behaviour_read_import_time(table->state),
+        .budget.max =
+            table->budget != NULL ? table->budget->max : LOAD_ROW_COUNT};
 
     recent_rows_visit(&(struct recent_rows){.state = table->state,
                                             .stream = table->stream,

@@ -215,6 +215,8 @@ int behaviour_table_format(const struct behaviour_table *table,
 /* Learns about `row_count` of the last stored rows before `end_s`. */
 void behaviour_table_learn(struct behaviour_table *table, int64_t end_s,
                            uint64_t row_count);
+/* When rows last arrived as history, in Unix seconds; or 0. */
+int64_t behaviour_read_import_time(const char *state);
 /* For other processes: reads the saved table, or else learns stored rows. */
 void behaviour_table_load(struct behaviour_table *table,
                           const struct settings *settings, const char *state,

@@ -191,6 +191,11 @@ static void restore_value(struct rule_set *set, struct rule *rule,
                 .ended_s >= row.time_ms / 1000) {
         return;
     }
+    if (set->hook->sources != NULL &&
+        set->hook->is_imported(set->hook->sources, row.stream,
+                               fields[SCAN_SERIES], row.time_ms / 1000)) {
+        return;
+    }
     if (!scalar_read_real(value.text, &sample.number)) {
         sample.number = worst; /* such as a Boolean */
     }

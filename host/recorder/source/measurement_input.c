@@ -145,7 +145,7 @@ static int refuse_unwritable(const struct measurement_input *input,
                                     input->now_s,
                                     .has_own_time = row->has_own_time};
 
-    if (config->hook->rules != NULL) {
+    if (config->hook->rules != NULL && !input->is_import) {
         rule_set_put_series(config->hook->rules, &origin, row);
     }
     return fault_set(fault, QRES_E_IO, "%s", cause->reason);
@@ -171,7 +171,9 @@ int measurement_input_put(struct measurement_input *input,
     }
     input->last = into = memo->stream;
     if (into == NULL) {
-        (void)source_set_check_refused(input->set, row, fault);
+        if (!input->is_import) {
+            (void)source_set_check_refused(input->set, row, fault);
+        }
         return fault->result;
     }
     /* Every retry of a request would buffer the same rows again. */
@@ -182,6 +184,13 @@ int measurement_input_put(struct measurement_input *input,
     /* Its rows would fill the buffer that all measurements share. */
     if (own != NULL && own->config.is_lossy && into->writer.unstored != NULL) {
         return refuse_unwritable(input, row, into->writer.unstored, fault);
+    }
+    if (input->is_import) {
+        into->config.hook->imported_s = input->now_s;
+        return stream_put_imported(into, row, memo) == QRES_OK &&
+                       add_target(input, into->config.context) == QRES_OK
+                   ? QRES_OK
+                   : fault_memory(fault);
     }
     if (into->stats.last_input_s != input->now_s || into->stats.is_silent) {
         stream_note_input(into);

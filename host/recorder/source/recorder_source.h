@@ -95,6 +95,7 @@ struct measurement_input {
     size_t saved_count;       /* targets in the list */
     bool has_logged_failure;
     bool is_refused; /* a stream was unwritable, so only rules see the rest */
+    bool is_import;  /* the sender states that the rows are history */
 };
 
 /*
@@ -152,6 +153,26 @@ struct repeated_times {
 
 struct source;
 
+#define UNUSED_TIME_SLOT_COUNT   1024
+#define UNUSED_TIME_WARNING_SIZE 400
+
+/* The last value of a field of one device. */
+struct unused_time_slot {
+    uint32_t id; /* a hash of both */
+    int64_t time_ns;
+    int64_t arrival_s;
+};
+
+/* Timestamps in the fields of rows that have their time of arrival. */
+struct unused_time {
+    ARRAY(struct unused_time_slot) slots;
+    int64_t now_s;
+    uint32_t cell_count;   /* in that second */
+    uint64_t export_count; /* of changes that a live feed would not have */
+    bool has_warned;
+    char warning[UNUSED_TIME_WARNING_SIZE]; /* empty until a value changes */
+};
+
 struct source_time {
     const char *zone_name;  /* the setting; or NULL */
     struct time_zone *zone; /* or NULL */
@@ -162,6 +183,7 @@ struct source_time {
     bool has_checked_key;
     bool has_logged_arrival;
     struct qres_buffer stored_fields; /* see source_stored_names() */
+    struct unused_time unused;
 
     struct repeated_times repeats;
     bool has_loaded_repeats;

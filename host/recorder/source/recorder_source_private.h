@@ -102,6 +102,11 @@ void source_end_input(struct source *source);
 void source_force_message(struct source *source, struct qres_cell message);
 /* Logs once that a row has got its time of arrival. */
 void source_time_note_arrival(struct source *source);
+/* Look for timestamps in such a row, and warn if they suggest an export. */
+void unused_time_note_row(struct source *source, const struct series_row *row);
+void unused_time_note_cells(struct source *source, struct qres_cell header,
+                            struct qres_cell cells);
+void unused_time_end(struct source *source);
 /*
  * The heads of the stream's latest files, one per line. With `key`, a single
  * one has "time" and the fields that were stored before the first call.

@@ -47,6 +47,7 @@ void source_time_free(struct source *source) {
     free(source->time.readings_path);
     repeated_times_free(&source->time.repeats);
     qres_buffer_free(&source->time.stored_fields);
+    ARRAY_FREE(&source->time.unused.slots);
 }
 
 /* ---- the file ----------------------------------------------------------- */
@@ -182,6 +183,7 @@ void source_time_check_row(struct source *source, struct series_row *row,
 
     if (!row->has_own_time) {
         source_time_note_arrival(source);
+        unused_time_note_row(source, row);
     }
     if (!series_row_can_merge(row) || config->is_test ||
         config->budget == NULL) {
@@ -335,6 +337,9 @@ void source_time_update(struct source *source) {
           llabs(wall_clock_s() - source->time.repeats_saved_s) >=
               REPEATS_SAVE_S))) {
         save_repeats(source);
+    }
+    if (source->is_over) {
+        unused_time_end(source);
     }
     if (source->options.time != NULL && !source->time.has_checked_field) {
         check_field(source);

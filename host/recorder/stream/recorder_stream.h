@@ -254,6 +254,9 @@ int stream_put_batch(struct stream *stream, const struct row_batch *batch,
                      struct qres_cell note);
 /* The same for rows of a backup, which rules and detectors have seen before. */
 int stream_put_restored(struct stream *stream, const struct row_batch *batch);
+/* Stores a row that is no sign of life, and that no rule or check sees. */
+int stream_put_imported(struct stream *stream, const struct series_row *row,
+                        struct row_memo *memo);
 /* Keeps any bytes in STREAM.text, each line after `label` unless it is NULL. */
 int stream_put_text(struct stream *stream, const char *label,
                     struct qres_cell text);

@@ -368,6 +368,15 @@ int stream_put_restored(struct stream *stream, const struct row_batch *batch) {
     return QRES_OK;
 }
 
+int stream_put_imported(struct stream *stream, const struct series_row *row,
+                        struct row_memo *memo) {
+    memo->first_series = NAME_NONE; /* its series do not become active */
+    RETURN_IF_ERROR(row_buffer_add_series(stream, row, memo));
+    stream->stats.read[STREAM_ROWS]++;
+    display_names_note(&stream->config.hook->names, stream->config.name, row);
+    return QRES_OK;
+}
+
 int stream_put_text(struct stream *stream, const char *label,
                     struct qres_cell text) {
     struct stream_row row = {.header = qres_cell_of("time,line"),

@@ -194,6 +194,8 @@ const struct state_entry state_table[] = {
      .contents = "The results of that check"},
     {"cadence/*", SYNC_NEVER, COPY_FIRST,
      .contents = "Learned reporting intervals"},
+    {"imported", SYNC_NEVER, COPY_FIRST,
+     .contents = "The time of the last import of history"},
     {"names", SYNC_NEVER, COPY_FIRST,
      .contents = "The names and units that devices have sent"},
     {"detectors/*", SYNC_NEVER, COPY_FIRST,
