@@ -1,4 +1,4 @@
-"""__main__.py: the command `python -m qres convert IN OUT`."""
+"""__main__.py: the commands of `python -m qres`."""
 
 import argparse
 import os
@@ -32,6 +32,13 @@ examples:
   python -m qres convert archive/ lake/ --to parquet
   python -m qres convert report.xlsx june.qres --sheet June
   python -m qres convert plant.qres plant.xlsx --columns time,temp"""
+IMPORT_DESCRIPTION = """\
+Send the states and hourly statistics of Home Assistant's database to a recorder,
+where they join the rows of the InfluxDB integration. Running the command again
+adds only what is missing."""
+IMPORT_EXAMPLE = """\
+example:
+  python -m qres import-home-assistant home-assistant_v2.db http://localhost:8086"""
 
 
 def split_names(text: str) -> list[str]:
@@ -50,7 +57,8 @@ def make_parser() -> argparse.ArgumentParser:
         prog="python -m qres", epilog=EXAMPLES,
         formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--version", action="version", version=f"qres {__version__}")
-    add = parser.add_subparsers(required=True, metavar="COMMAND").add_parser(
+    commands = parser.add_subparsers(required=True, metavar="COMMAND")
+    add = commands.add_parser(
         "convert", help="convert Parquet, Arrow and Excel to and from .qres",
         description=DESCRIPTION, epilog=EXAMPLES, allow_abbrev=False,
         formatter_class=argparse.RawDescriptionHelpFormatter).add_argument
@@ -86,6 +94,21 @@ def make_parser() -> argparse.ArgumentParser:
     add("--time", metavar="A,B", help="timestamp column (default: detected)")
     add("--time-format", metavar="FORMAT",
         help="format of timestamps in text, such as %%d/%%m/%%Y (default: detected)")
+    add = commands.add_parser(
+        "import-home-assistant", help="send Home Assistant's history to a recorder",
+        description=IMPORT_DESCRIPTION, epilog=IMPORT_EXAMPLE, allow_abbrev=False,
+        formatter_class=argparse.RawDescriptionHelpFormatter).add_argument
+    add("source", metavar="FILE", help="home-assistant_v2.db, which is only read")
+    add("url", metavar="URL", help="address of a recorder with influx = yes")
+    add("--database", metavar="NAME",
+        help="database or bucket of the InfluxDB integration (default: the one that "
+             "has entities, or else home_assistant)")
+    add("--token-file", metavar="FILE",
+        help="file with the recorder's full token (default: $QRES_TOKEN_FILE, or the "
+             "token in $QRES_TOKEN)")
+    add("--exclude", metavar="A,B", type=split_names, action="extend", default=[],
+        help="skip the entities that match these patterns, such as 'person.*'")
+    add("-q", "--quiet", action="store_true", help="print only warnings and errors")
     return parser
 
 
@@ -130,6 +153,15 @@ def run(quiet: bool, source: str, target: str, **options: Any) -> int:
     return 0 if done.is_complete else EXIT_INCOMPLETE
 
 
+def run_import(source: str, **options: Any) -> int:
+    try:
+        from .home_assistant_import import import_history  # Python may lack sqlite3
+
+        return 0 if import_history(source, say=say, **options) else EXIT_INCOMPLETE
+    except (UsageError, DataError, ImportError, OSError) as error:
+        return report(error, source)
+
+
 def main(arguments: Optional[list[str]] = None) -> int:
     """After a signal, removes the temporary files and then ends by that signal."""
     received: list[int] = []
@@ -145,7 +177,7 @@ def main(arguments: Optional[list[str]] = None) -> int:
         if signal.getsignal(number) != signal.SIG_IGN:
             signal.signal(number, on_signal)
     try:
-        return run(**options)
+        return run_import(**options) if "url" in options else run(**options)
     finally:
         if received and IS_WINDOWS:  # the signal's exit code would equal EXIT_IO
             sys.exit(STATUS_CONTROL_C_EXIT)

@@ -1,4 +1,4 @@
-"""recorder_http.py: requests to a recorder's /api/v1/model, with retries."""
+"""recorder_http.py: requests to a recorder's HTTP API, with retries."""
 
 from __future__ import annotations
 
@@ -39,7 +39,8 @@ def is_binary(content: bytes) -> bool:
 class RecorderHttp:
     """The address of a recorder. Each request uses a new connection."""
 
-    def __init__(self, url: str, token: str | None) -> None:
+    def __init__(self, url: str, token: str | None,
+                 route: str = "/api/v1/model") -> None:
         try:
             parts = urlsplit(url if "://" in url else f"http://{url}")
             port = parts.port
@@ -61,7 +62,7 @@ class RecorderHttp:
             self._headers["Authorization"] = f"Bearer {token.strip()}"
         self._is_tls = parts.scheme == "https"
         self._address = (parts.hostname or "", port or (443 if self._is_tls else 80))
-        self._path = parts.path.rstrip("/") + "/api/v1/model"
+        self._path = parts.path.rstrip("/") + route
         self._was_reached = False
         self._starting_until = -math.inf
         self.outage_max_s: float | None = None  # ends retries before the timeout

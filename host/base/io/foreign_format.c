@@ -32,6 +32,10 @@ static const struct foreign foreign_parquet = {"Parquet", RUN_CONVERT, false};
 static const struct foreign foreign_arrow = {"Arrow", RUN_CONVERT, false};
 static const struct foreign foreign_xlsx = {"Excel .xlsx", RUN_CONVERT, false};
 static const struct foreign foreign_xlsb = {"Excel .xlsb", RUN_OFFICE, false};
+static const struct foreign foreign_home_assistant = {
+    "SQLite",
+    "send it to a recorder with `python -m qres import-home-assistant IN URL`",
+    false};
 static const struct foreign foreign_ods = {".ods", RUN_OFFICE, false};
 static const struct foreign foreign_bzip2 = {"bzip2", RUN_CONVERT, true};
 static const struct foreign foreign_package = {
@@ -188,6 +192,11 @@ int foreign_refuse(struct input *input, int code, struct fault *fault) {
                              path_has_extension(input->name, ".npz"))
                      ? &foreign_package
                      : classify_zip(input);
+    }
+    if (NATIVE_ONLY(input->name != NULL &&
+                    strcmp(format->name, "SQLite") == 0 &&
+                    strstr(input->name, "home-assistant") != NULL)) {
+        format = &foreign_home_assistant;
     }
     if (NATIVE_ONLY(input->is_unpacked)) {
         return fault_set(fault, code,

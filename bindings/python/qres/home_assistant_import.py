@@ -1,0 +1,392 @@
+"""home_assistant_import.py: the command `python -m qres import-home-assistant`.
+
+It keeps no record of its own. An entity's rows are sent oldest first, and compared with
+the timestamps that the recorder has. A row with the same timestamp is skipped. A stored
+row with any other timestamp is a live one, and the import stops before it.
+"""
+
+from __future__ import annotations
+
+import json
+import math
+import os
+import re
+import sqlite3
+import sys
+import time
+from bisect import bisect_left
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack
+from fnmatch import fnmatchcase
+from functools import lru_cache
+from pathlib import Path
+from typing import Any
+from urllib.parse import urlencode
+
+from .errors import DataError, SwarmConnectionError, UsageError
+from .home_assistant_database import NO_VALUE, Database, Entity
+from .home_assistant_rows import (
+    UNIT,
+    Series,
+    Shape,
+    find_conversion,
+    find_shapes,
+    format_state,
+    quote,
+    to_nanoseconds,
+)
+from .recorder_http import RecorderHttp, read_refusal
+
+SECOND = 10**9
+EARLIEST, NEVER = -9 * 10**18, 9 * 10**18
+PAGE_ROWS = 20000
+BODY_SIZE = 1 << 20
+HOURS = "hourly statistics"
+PRESENT, LIVE = "already in the recorder", "from the time of the recorder's own rows"
+
+
+class Recorder:
+    def __init__(self, url: str, token: str | None) -> None:
+        self._http = RecorderHttp(url, token, route="")
+        self.database = ""
+
+    def call(self, path: str, body: bytes | None = None, **values: str
+             ) -> tuple[int, bytes]:
+        """Returns a success, or the refusal of a write's content."""
+        status, content = self._http.request(f"{path}?{urlencode(values)}", body, None)
+        if status < 300 or (body and status in (400, 413)):
+            return status, content
+        problem = f"{self._http.url}: {read_refusal(content)[1] or f'status {status}'}"
+        if status in (401, 403):
+            raise UsageError(f"{problem}; the import reads and writes, so it requires "
+                             "the full token, in --token-file or $QRES_TOKEN")
+        raise SwarmConnectionError(f"{problem}; expected a recorder with influx = yes")
+
+    def get(self, path: str, key: str, **values: str) -> Any:
+        try:
+            return json.loads(self.call(path, None, **values)[1])[key]
+        except (json.JSONDecodeError, UnicodeError, LookupError, TypeError):
+            raise SwarmConnectionError(
+                f"{self._http.url}: the server is not a QRES recorder") from None
+
+    def query(self, statement: str) -> list[dict[str, Any]]:
+        result = self.get("/query", "results", q=statement, db=self.database,
+                          epoch="ns")[0]
+        if "error" in result:
+            raise SwarmConnectionError(
+                f"{self._http.url}: {statement}: {result['error']}")
+        return [table for table in result.get("series", []) if "values" in table]
+
+    def rows(self, statement: str) -> list[list[Any]]:
+        return [row for table in self.query(statement) for row in table["values"]]
+
+    def list_entities(self) -> dict[str, list[Series]]:
+        found = defaultdict(list)
+        for (key,) in self.rows("SHOW SERIES WHERE entity_id != ''"):
+            name, *pairs = re.findall(r"(?:\\.|[^\\,])+", key)
+            tags = {unescape(tag): unescape(value) for tag, value
+                    in (re.split(r"(?<!\\)=", pair, maxsplit=1) for pair in pairs)}
+            entity = tags["entity_id"]
+            if "domain" in tags:
+                found[entity if ":" in entity else f"{tags['domain']}.{entity}"].append(
+                    Series(unescape(name), tags))
+        return found
+
+    def times(self, series: Series, condition: str) -> list[int]:
+        tags = "".join(
+            f"{quote(key)}::tag = '" + re.sub(r"(['\\])", r"\\\1", value) + "' AND "
+            for key, value in series.tags.items())
+        return [row[0] for row in self.rows(
+            'SELECT "value"::field, "state"::field FROM '
+            f"{quote(series.measurement)} WHERE {tags}{condition}")]
+
+    def last_before(self, all_series: list[Series], end: int) -> int:
+        return max((found for series in all_series for found in self.times(
+            series, f"time < {end} ORDER BY time DESC LIMIT 1")), default=EARLIEST)
+
+
+def unescape(text: str) -> str:
+    return re.sub(r"\\([ ,=])", r"\1", text)
+
+
+class StoredTimes:
+    """The timestamps of one entity in the recorder, read in pages."""
+
+    def __init__(self, recorder: Recorder, series: list[Series]) -> None:
+        self._recorder, self.series = recorder, series
+        self._start = self._end = NEVER
+        self._times = [NEVER]
+
+    def first_from(self, start: int) -> int:
+        if not self._start <= start <= self._end:
+            pages = [self._recorder.times(series, f"time >= {start} LIMIT {PAGE_ROWS}")
+                     for series in self.series]
+            self._start = start
+            self._end = min((page[-1] for page in pages if len(page) == PAGE_ROWS),
+                            default=NEVER)
+            self._times = sorted(found for page in pages for found in page) + [NEVER]
+        return self._times[bisect_left(self._times, start)]
+
+
+class Import:
+    def __init__(self, source: Database, recorder: Recorder, quiet: bool,
+                 say: Callable[[str], None]) -> None:
+        self.source, self.recorder, self.say = source, recorder, say
+        self.stored: dict[str, list[Series]] = {}
+        self.sent: Counter[str] = Counter()
+        self.skipped: Counter[tuple[str, str]] = Counter()
+        self.unjoined: dict[str, list[str]] = defaultdict(list)
+        self.changed: set[str] = set()
+        self.refused = 0
+        self._lines: list[str] = []
+        self._size, self._size_max = 0, BODY_SIZE
+        self._total = 0 if quiet else source.count_rows()
+        self._shown_at = time.monotonic()
+
+    # ---- the recorder ----
+
+    def choose_database(self, name: str | None, configured: set[str]) -> None:
+        found = {}
+        # A query in a database that does not exist would read all the others.
+        for (database,) in self.recorder.rows("SHOW DATABASES"):
+            self.recorder.database = database
+            entities = {}
+            for entity, all_series in self.recorder.list_entities().items():
+                if own := [s for s in all_series if s.measurement not in configured]:
+                    entities[entity] = own
+            if entities:
+                found[database] = entities
+        if name is None and len(found) > 1:
+            raise UsageError("several databases have entities: "
+                             f"{', '.join(found)}; choose one with --database")
+        self.recorder.database = name or next(iter(found), "home_assistant")
+        self.stored = found.get(self.recorder.database, {})
+        if not self.stored:
+            self.say("qres: warning: the InfluxDB integration has not written to the "
+                     f"database {self.recorder.database}; the history joins its rows "
+                     "only if it will use that database and the default measurements "
+                     "and tags")
+        for stream in sorted(configured) if not self.stored else ():
+            if self.recorder.rows(f"SHOW TAG VALUES FROM {quote(stream)} WITH KEY = "
+                                  "entity_id LIMIT 1"):
+                self.say(f"qres: warning: the history cannot join the stream {stream}, "
+                         "and is stored beside it with a measurement for each unit")
+
+    def prepare(self, name: str | None) -> None:
+        settings = self.recorder.get("/api/config", "settings")
+        self.choose_database(name, {stream["name"] for stream in settings["streams"]})
+        self._size_max = min(BODY_SIZE, settings["max-body"] // 4)  # of characters
+        self.write([])  # a token that only reads fails now
+        if days := settings["keep-days"]:
+            self.say(f"qres: warning: with keep-days = {days}, the recorder deletes "
+                     f"the imported history in {days} days; raise or remove it")
+        if settings["keep-size"]:
+            self.say("qres: warning: the imported history is deleted first when the "
+                     "archive exceeds keep-size; check that it fits")
+        for policy, duration, *_, is_default in self.recorder.rows(
+                f"SHOW RETENTION POLICIES ON {quote(self.recorder.database)}"):
+            if is_default and duration != "0s":
+                self.say(f"qres: warning: the retention policy {policy} deletes the "
+                         f"imported history in {duration}; raise its duration")
+
+    def find_shapes(self, entities: list[Entity]) -> dict[str, Shape]:
+        live = {name: found[0] if len(found) == 1 else max(
+                    found, key=lambda one: self.recorder.last_before([one], NEVER))
+                for name, found in self.stored.items() if ":" not in name}
+        # The integration adds the unit as a field unless it is the measurement.
+        named = {table["name"] for table in self.recorder.query("SHOW FIELD KEYS")
+                 if any(row[0] == f"{UNIT}_str" for row in table["values"])}
+        members = defaultdict(set)
+        for entity in entities:
+            if (series := live.get(entity.name)) and UNIT not in series.tags:
+                members[series.measurement].add(
+                    entity.attributes.get(UNIT) if entity.name != series.measurement
+                    else None)
+        units = {str(entity.attributes.get(UNIT)) for entity in entities}
+        units |= {name for name, own in members.items() if all(own)}
+        return find_shapes(entities, live, units - named)
+
+    def write(self, lines: list[str]) -> None:
+        status, content = self.recorder.call(
+            "/write", "".join(lines).encode(errors="replace"),
+            db=self.recorder.database, history="yes")
+        if status >= 400:
+            reason = read_refusal(content)[1] or f"status {status}"
+            if status == 413 and len(lines) > 1:  # a proxy has a lower limit
+                self._size_max = self._size_max // 2
+                self.write(lines[:len(lines) // 2])
+                self.write(lines[len(lines) // 2:])
+                return
+            partial = re.fullmatch(r"partial write: point (\d+): (.*) dropped=(\d+)",
+                                   reason, re.DOTALL)
+            if not self.refused:
+                line = lines[int(partial[1]) - 1 if partial else 0]
+                self.say(f"qres: the recorder refused a row: "
+                         f"{partial[2] if partial else reason}: {line[:100].strip()}")
+            self.refused += int(partial[3]) if partial else len(lines)
+
+    def flush(self) -> None:
+        if self._lines:
+            self.write(self._lines)
+        self._lines, self._size = [], 0
+
+    def send(self, entity: Entity, kind: str, lines: Iterator[str]) -> None:
+        count = 0
+        for line in lines:
+            if self._size + len(line) > self._size_max:
+                self.flush()
+            self._lines.append(line)
+            self._size += len(line)
+            count += 1
+            if count % 4096 == 0:
+                self.show_progress(count)
+        self.sent[kind] += count
+        if count:
+            self.changed.add(entity.name)
+        self.show_progress(0)
+
+    def show_progress(self, unrecorded: int) -> None:
+        interval_s = 1 if sys.stderr.isatty() else 10
+        if self._total and time.monotonic() - self._shown_at >= interval_s:
+            self._shown_at = time.monotonic()
+            done = sum(self.sent.values()) + sum(self.skipped.values()) + unrecorded
+            print(f"{min(100 * done // self._total, 99)} % of {self._total} rows",
+                  end="\r" if interval_s == 1 else "\n", file=sys.stderr, flush=True)
+
+    # ---- one entity ----
+
+    def state_lines(self, entity: Entity, shape: Shape, stored: StoredTimes,
+                    start: int) -> Iterator[str]:
+        @lru_cache(maxsize=256)
+        def frame(attributes: int | None, taken: tuple[str, ...]) -> tuple[str, str]:
+            return shape.format(entity, self.source.attributes(attributes), taken)
+
+        following = stored.first_from(start)
+        previous = None
+        for page in self.source.states(entity):
+            for seconds, _, state, attributes in page:
+                at = to_nanoseconds(seconds)
+                fields, taken = ("", ()) if state in NO_VALUE else format_state(state)
+                if not fields:
+                    self.skipped["states", "unavailable, unknown or not finite"] += 1
+                    continue
+                if at == previous:
+                    self.skipped["states", "at the time of another state"] += 1
+                elif at == following:
+                    self.skipped["states", PRESENT] += 1
+                    following = stored.first_from(at + 1)
+                # A live row can be slightly later than its state.
+                elif at > following - SECOND // 1000 and (
+                        at > following or not self.source.has_state(entity, following)):
+                    self.skipped["states", LIVE] += 1
+                else:
+                    head, tail = frame(attributes, taken)
+                    yield f"{head}{fields}{tail}{at}\n"
+                previous = at
+
+    def statistics_frame(self, entity: Entity, shape: Shape
+                         ) -> tuple[str, str, tuple[float, float] | None]:
+        unit, target = entity.statistics_unit or "", entity.attributes.get(UNIT) or ""
+        conversion = find_conversion(unit, str(target)) if unit != target else None
+        attributes = {key: value for key, value in entity.attributes.items()
+                      if key == UNIT or key in shape.tag_attributes
+                      or (key == "device_class" and shape.naming != UNIT)
+                      or (key == "friendly_name" and entity.states_id is None)}
+        if ":" in entity.name:
+            self.unjoined["external statistics have no live series"].append(entity.name)
+        elif unit != target and conversion is None:
+            self.unjoined["statistics in another unit than the states are in that "
+                          "unit's measurement"].append(f"{entity.name} ({unit})")
+            attributes[UNIT], shape = unit, shape._replace(naming=UNIT, name="")
+        return *shape.format(entity, attributes, ("value",)), conversion
+
+    def statistics_lines(self, entity: Entity, shape: Shape, stored: StoredTimes,
+                         end: int, resume: int) -> Iterator[str]:
+        """Hours that end by `end`. Those after `resume` follow the stored rows."""
+        head, tail, conversion = self.statistics_frame(entity, shape)
+        # A mean holds from the start of its hour, and a meter is read at the end.
+        offset = 3599 * SECOND if entity.has_sum else 0
+        following = stored.first_from(EARLIEST)
+        for page in self.source.statistics(entity):
+            for seconds, _, value in page:
+                start = int(seconds) * SECOND
+                at = start + offset
+                if start + 3600 * SECOND > end:
+                    self.skipped[HOURS, "from the time of the states"] += 1
+                elif value is None or not math.isfinite(value):
+                    self.skipped[HOURS, "without a value"] += 1
+                elif at == following:
+                    self.skipped[HOURS, PRESENT] += 1
+                    following = stored.first_from(at + 1)
+                elif following < start + 3600 * SECOND and start <= resume:
+                    self.skipped[HOURS, LIVE] += 1
+                else:
+                    if conversion is not None:
+                        value = float(f"{value * conversion[0] + conversion[1]:.15g}")
+                    yield f"{head}value={value!r}{tail}{at}\n"
+
+    def add_entity(self, entity: Entity, shape: Shape) -> None:
+        stored = StoredTimes(self.recorder, self.stored.get(entity.name, []))
+        oldest = self.source.oldest_state(entity)
+        start = end = resume = NEVER
+        if oldest is not None:
+            start = end = to_nanoseconds(oldest)
+            # The integration's `precision` may have truncated the time of that state.
+            for step in (SECOND, SECOND // 1000):
+                if stored.first_from(end - end % step) == end - end % step:
+                    start = end - end % step
+            # If the recorder's rows end earlier, the states in between are purged.
+            if stored.first_from(start) > end + SECOND // 1000:
+                resume = self.recorder.last_before(stored.series, start)
+        if entity.statistics_id is not None:
+            self.send(entity, HOURS,
+                      self.statistics_lines(entity, shape, stored, end, resume))
+        self.send(entity, "states", self.state_lines(entity, shape, stored, start))
+
+    def summarise(self, quiet: bool) -> None:
+        if not quiet:
+            self.say(f"{'sent' if self.refused else 'imported'} {self.sent['states']} "
+                     f"states and {self.sent[HOURS]} {HOURS} of "
+                     f"{len(self.changed)} entities to the database "
+                     f"{self.recorder.database}")
+            for (kind, reason), count in sorted(self.skipped.items()):
+                self.say(f"skipped {count} {kind}: {reason}")
+        for reason, names in self.unjoined.items():
+            more = f" and {len(names) - 5} more" * (len(names) > 5)
+            self.say(f"qres: warning: {reason}: {', '.join(names[:5])}{more}")
+        if self.refused:
+            self.say(f"qres: the recorder refused {self.refused} of the rows; remove "
+                     "the cause and run the command again to add them")
+
+
+def import_history(source: str, url: str, database: str | None, token_file: str | None,
+                   exclude: list[str], quiet: bool, say: Callable[[str], None]
+                   ) -> bool:
+    """Returns whether the recorder accepted every row."""
+    token_file = token_file or os.environ.get("QRES_TOKEN_FILE")
+    recorder = Recorder(url, Path(token_file).read_text("latin-1") if token_file
+                        else os.environ.get("QRES_TOKEN") or None)
+    try:
+        with ExitStack() as stack:
+            file = Database(source, stack, lambda text: say(f"qres: warning: {text}"))
+            job = Import(file, recorder, quiet, say)
+            entities = file.entities()
+            job.prepare(database)
+            shapes = job.find_shapes(entities)
+            # Each checkpoint of the recorder then writes few streams.
+            entities.sort(key=lambda e: shapes[e.name].measurement(e, e.attributes))
+            for entity in entities:
+                if any(fnmatchcase(entity.name, pattern) for pattern in exclude):
+                    job.skipped["entities", "excluded"] += 1
+                else:
+                    job.add_entity(entity, shapes[entity.name])
+            job.flush()
+    except sqlite3.Error as error:
+        raise DataError(f"{source}: {error}; use a backup, or a copy made while Home "
+                        "Assistant is stopped") from None
+    except (SwarmConnectionError, TimeoutError) as error:
+        raise SwarmConnectionError(
+            f"{error}; running the command again continues the import") from None
+    job.summarise(quiet)
+    return not job.refused
