@@ -75,7 +75,7 @@ def as_table(rows):
 class Firmware:
     """Built from the lines of a plan, unchanged."""
 
-    def __init__(self, directory, options, table=None):
+    def __init__(self, directory, options, table=None, can_split=True):
         words = options, JENA if table is None else "-"
         report = uplink("plan", *words, text=table).stdout
         self.plan = json.loads(uplink("plan", *words, "--json", text=table).stdout)
@@ -83,12 +83,14 @@ class Firmware:
         lines = report.split("\n\n")[0].split("\n", 1)[1]
         printed = re.search(r"size = qres_uplink_poll.*", report)
         poll = printed[0] if printed else "size = qres_uplink_poll(&up, packet, room);"
+        if not can_split:
+            lines = lines.replace("#define QRES_UPLINK_SPLIT 1", "")
         self.path = Path(directory, "sensor")
         run(
             sys.argv[2],
             "-xc",
             "-",
-            "-Werror",
+            "-Werror" if can_split else "-w",
             f"-I{ROOT}/include",
             "-o",
             self.path,
@@ -184,6 +186,13 @@ def the_widest_rows_arrive(directory):
     rows = [[i] * 32 for i in [0] * 50 + [2**31 - 1, -2_000_000_000]]
     options = "--period 1h --trials 1 --payload 11 --parity 2"
     Firmware(directory, options, as_table(rows[:50])).check_arrival(rows, 11)
+
+
+def firmware_without_the_macro_sends_the_rows_that_fit(directory):
+    """A script for release 0.6 passes on only the schema and the wait."""
+    firmware = Firmware(directory, "--columns 1,2 --trials 1", can_split=False)
+    assert ":split:silence=" in firmware.plan["schema"]
+    firmware.check_arrival(weather(2), 51)
 
 
 def the_silence_holds_and_is_tight(options, rates, directory):
@@ -319,6 +328,7 @@ def cases():
     for case in (
         three_values_without_a_prior_arrive,
         the_widest_rows_arrive,
+        firmware_without_the_macro_sends_the_rows_that_fit,
         thin_margins_are_reported_when_quiet,
         send_keeps_the_stated_silence,
         the_region_decides_and_options_override,
