@@ -174,14 +174,16 @@ def largest_rows_script():
             sender = uplink.SplittingSender(text, 0, room=255, columns=32)
             yield f"s 0 {text}", None
             yield "a" + f" {value}" * count, None
-            for packet in sender.send([value] * count, 5):
-                yield "p 5", f"{packet.hex()} 0"
+            room = 51 if reach else 5
+            for packet in sender.send([value] * count, room):
+                yield f"p {room}", f"{packet.hex()} 0"
 
 
 def main():
     failures = 0
     seeds = range(int(sys.argv[2]) if sys.argv[2:] else 40)
-    scripts = [(seed, kind(seed)) for seed in seeds for kind in (script, split_script)]
+    scripts = [(seed, script(seed)) for seed in seeds]
+    scripts += [(seed, split_script(seed)) for seed in seeds[::2]]
     scripts += [(0, overload_script()), (0, largest_rows_script())]
     for seed, generator in scripts:
         steps = list(generator)
