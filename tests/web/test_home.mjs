@@ -80,6 +80,12 @@ test("entities are rows with names and units, and an idle door is no problem", a
   });
 });
 
+test("an entity that has changed its unit has one row", async () => {
+  const row = (unit, value) => `${unit},domain=sensor,entity_id=dryer value=${value},device_class_str="power",friendly_name_str="Dryer"`;
+  await write(row("W", 1500), row("kW", 0.2));
+  await visit("overview", (page) => shows(card(page, "Power").locator("li:only-child"), /Dryer.*0\.2 kW/s));
+});
+
 test("fields with rules come first with their states, and every page has the same count", async () => {
   const now = Date.now();
   await write(
