@@ -39,8 +39,8 @@ def counters(server):
 
 
 def subscribe(node, broker, *words):
-    server = start(node, "--mqtt", broker.url, "--topic=ha=ha/+domain/+entity_id/+field",
-                   *words, speed=10)
+    server = start(node, "--mqtt", broker.url,
+                   "--topic=ha=ha/+domain/+entity_id/+field", *words, speed=10)
     server.process.wait_for_log("subscribed")
     return server
 
@@ -60,7 +60,8 @@ def a_class_selects_from_the_first_row_and_after_a_crash(node):
          + row("sensor.named", "value=5", "sensor__battery")
          + b'x,device_class=battery value=5,device_class_str="power"\n'
          + b'x,device_class=power value=5,device_class_str="battery"\n')
-    wanted = ["value{device_class=battery}", label("sensor.named"), label("sensor.phone")]
+    wanted = ["value{device_class=battery}", label("sensor.named"),
+              label("sensor.phone")]
     expect(sorted(each["series"] for each in active(server)), wanted)
     expect(counters(server), sorted([*wanted, label("binary_sensor.ok")]))
     node.crash(server.process)
@@ -74,7 +75,8 @@ def a_class_selects_from_the_first_row_and_after_a_crash(node):
 def a_class_of_statestream_follows_the_state(node):
     hook = Webhook()
     with Broker(node.folder) as broker:
-        server = subscribe(node, broker, "--rule=low: ha:state{device_class=battery} < 20",
+        server = subscribe(node, broker,
+                           "--rule=low: ha:state{device_class=battery} < 20",
                            "--rule=other: ha:state{device_class!=battery} = 5",
                            "--series=ha:state{device_class=battery} kind=counter",
                            "--webhook", hook.url)
@@ -93,7 +95,8 @@ def a_class_of_statestream_follows_the_state(node):
         expect(look_up(server, "ha", label("sensor.plain", "")), ("Plain", ""))
         node.crash(server.process)
         (node.state / "names").unlink(missing_ok=True)
-        server = subscribe(node, broker, "--rule=new: ha:state{device_class=battery} < 9")
+        server = subscribe(node, broker,
+                           "--rule=new: ha:state{device_class=battery} < 9")
         node.wait_for(lambda: checked(server) == wanted)
 
 
@@ -139,9 +142,9 @@ def messages_have_the_word_of_the_row(node):
 
 
 def units_come_from_the_rows(node):
-    cases = [("kvarh", "kvarh"), ("UV index", "UV index"), ("pH", "pH"), ("sensor.a", ""),
-             ("sensor", ""), ("sensor__ph", ""), ("ph", ""), ("state", ""), ("a", ""),
-             ("default", ""), ("override", "")]
+    cases = [("kvarh", "kvarh"), ("UV index", "UV index"), ("pH", "pH"),
+             ("sensor.a", ""), ("sensor", ""), ("sensor__ph", ""), ("ph", ""),
+             ("state", ""), ("a", ""), ("default", ""), ("override", "")]
     server = start(node)
     for measurement, _ in cases:
         post(server, row("sensor.a", 'device_class_str="ph",value=7',
@@ -163,16 +166,18 @@ def units_come_from_the_rows(node):
     (node.state / "names").write_text(
         f"{NOON}\tOld\t\tph\t\t\tkvarh\tdomain=sensor,entity_id=a\n")  # of release 0.6
     server = start(node)
-    node.wait_for(lambda: look_up(server, "kvarh", label("sensor.a")) == ("Old", "kvarh"))
+    wanted = "Old", "kvarh"
+    node.wait_for(lambda: look_up(server, "kvarh", label("sensor.a")) == wanted)
 
 
 def a_measurement_is_found_under_both_forms(node):
     forms = {"text.text": "text%2Etext", "sensor.hours": "sensor%2Ehours",
              "Küche.text": "K%C3%BCche%2Etext", "a%2Fb": "a%252Fb"}
     typed = [*forms, *forms.values()]
-    server = start(node, *(f"--rule=r{i}: {name}:value = 1" for i, name in enumerate(typed)),
-                   "--series=text.text:value unit=m")
-    post(server, "".join(f"{name},d=1 value=1 {NOON - 7200}\n" for name in forms).encode())
+    rules = [f"--rule=r{i}: {name}:value = 1" for i, name in enumerate(typed)]
+    server = start(node, *rules, "--series=text.text:value unit=m")
+    for name in forms:
+        post(server, f"{name},d=1 value=1 {NOON - 7200}".encode())
     expect([each["series"] for each in listing(server)["rules"]], [1] * len(typed))
     for name in (*typed, "text.text.hours"):
         expect((name, len(node.query(name, "--jsonl"))), (name, 1))
