@@ -484,7 +484,7 @@ static bool could_hide_reboot(const struct candidate *candidate) {
     }
     /* Without losses, a sender that splits leaves no such gap unreported. */
     if (candidate->schema->splits) {
-        return arrival_error(candidate) > 1 + elapsed_rows(candidate) / 100 ||
+        return arrival_error(candidate) > 1 + elapsed_rows(candidate) / 1000 ||
                (uplink_has(entry, UPLINK_VERIFIED) &&
                 uplink_is_first_frame(entry));
     }

@@ -33,6 +33,7 @@ struct evidence {
     struct uplink_line line;
     double wander;
     double jitter_ns;
+    bool is_queued; /* see has_queue() */
     size_t count;
     size_t indices[EVIDENCE_COUNT]; /* in the boot */
     const struct uplink_entry *frames[EVIDENCE_COUNT];
@@ -94,20 +95,6 @@ static double tolerance(const struct evidence *evidence, double wander,
            fmin((wander + 2 * evidence->wander) * span, period_ns);
 }
 
-/*
- * Pieces keep a radio at its duty cycle, so it may send at any time between two
- * samples. That phase wanders from frame to frame, and looks like drift.
- */
-static bool polls_freely(const struct evidence *evidence) {
-    return evidence->pending->boot->schema->splits;
-}
-
-/* It waited for the radio, so it may be punctual by chance. */
-static bool is_queued(const struct evidence *evidence,
-                      const struct uplink_entry *frame) {
-    return polls_freely(evidence) && frame->age > 1;
-}
-
 static bool is_punctual(const struct evidence *evidence,
                         struct uplink_line line,
                         const struct uplink_entry *frame) {
@@ -116,7 +103,7 @@ static bool is_punctual(const struct evidence *evidence,
                           line.period_ns / 2);
 
     return fabs(lateness(line, frame)) <=
-           (polls_freely(evidence) ? 0 : lost_ns) +
+           (evidence->is_queued ? 0 : lost_ns) +
                tolerance(evidence, UPLINK_CRYSTAL_ERROR, line.period_ns,
                          span_ns(line, frame));
 }
@@ -154,15 +141,31 @@ static bool is_evidence(const struct uplink_boot *boot, size_t index) {
             uplink_sent_row(before) != uplink_sent_row(frame));
 }
 
+/*
+ * Pieces can keep a radio at its duty cycle, so that it sends at any time
+ * between two samples. That phase must not pass for drift.
+ */
+static bool has_queue(const struct uplink_boot *boot) {
+    for (size_t i = boot->count; boot->schema->splits && i-- != 0 &&
+                                 i + EVIDENCE_COUNT >= boot->count;) {
+        if (boot->entries[i]->age > 1) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static struct evidence gather(const struct uplink_pending *pending) {
     const struct uplink_boot *boot = pending->boot;
     struct evidence evidence = {.pending = pending,
                                 .line = uplink_line_of(&pending->timeline),
-                                .wander = pending->timeline.wander_ppm / 1e6};
+                                .is_queued = has_queue(boot)};
     size_t found[EVIDENCE_COUNT] = {0};
     int64_t later_row = INT64_MAX;
     size_t count = 0;
 
+    evidence.wander =
+        evidence.is_queued ? 0 : pending->timeline.wander_ppm / 1e6;
     /* Short frames cannot tolerate seconds, or a backlog would be on time. */
     evidence.jitter_ns = fmin(UPLINK_JITTER_NS,
                               fmax(0.25, uplink_boot_tail(boot)->count / 10.0) *
@@ -275,7 +278,7 @@ static struct uplink_decision follow(const struct evidence *evidence,
     double late_ns = lateness(evidence->line, frame);
     double drift_ns =
         copysign(fmax(fabs(late_ns) - evidence->jitter_ns, 0), late_ns);
-    double rest_ns = is_queued(evidence, frame) ? 0 : late_ns - drift_ns;
+    double rest_ns = evidence->is_queued ? 0 : late_ns - drift_ns;
     double change =
         drift_ns / span + rest_ns / (span + SMOOTHING * evidence->jitter_ns);
 
@@ -373,7 +376,7 @@ static bool follow_drift(const struct evidence *evidence,
     const struct uplink_entry *frame;
     double rate;
 
-    if (evidence->count < 2) {
+    if (evidence->count < (evidence->is_queued ? KNEE_COUNT : 2)) {
         return false;
     }
     frame = evidence->frames[evidence->count - 2];
@@ -549,8 +552,7 @@ static bool start_with_consensus(const struct evidence *evidence,
     double period_ns = found.line.period_ns;
     double change = 0;
 
-    if (found.count < (is_queued(evidence, latest(evidence)) ? START_COUNT
-                                                             : LINE_COUNT) ||
+    if (found.count < (evidence->is_queued ? START_COUNT : LINE_COUNT) ||
         !(is_near(period_ns, known_ns) || is_near(period_ns, nominal_ns) ||
           (found.count >= START_COUNT &&
            period_ns > fmin(known_ns, nominal_ns) / UPLINK_BACKLOG_SPEED))) {
@@ -709,8 +711,8 @@ bool uplink_timeline_decide(const struct uplink_pending *pending,
                follow_envelope(&evidence, decision);
     }
     return follow_punctual(&evidence, decision) ||
-           (polls_freely(&evidence) && (follow_early(&evidence, decision) ||
-                                        keep_in_period(&evidence, decision))) ||
+           (evidence.is_queued && (follow_early(&evidence, decision) ||
+                                   keep_in_period(&evidence, decision))) ||
            follow_drift(&evidence, decision) ||
            follow_change(&evidence, decision) ||
            follow_early(&evidence, decision) ||
