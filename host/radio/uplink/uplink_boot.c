@@ -278,6 +278,11 @@ bool uplink_boot_fit(const struct uplink_boot *boot,
          (reference->number_bits == 32 && reference->number + offset < 0))) {
         return false;
     }
+    /* The short row numbers of a boot must not put its start before row 0. */
+    if (uplink_has(entry, UPLINK_COUNTED) &&
+        fit->row - boot->entries[0]->row > entry->number) {
+        return false;
+    }
     return llabs(offset) <= UINT32_MAX && fit_between(boot, entry, fit);
 }
 
