@@ -4,23 +4,30 @@
  *
  * Tests: fuzz of protocol/frames. Every state that is saved can be restored.
  */
+#define QRES_UPLINK_SPLIT 1 /* only for the schemas with `:split` */
+
 #include "fuzz.h"
+#include "qres/bits.h"
 #include "qres_uplink.h"
 #include "radio_uplink_private.h"
 
 #define KEPT_COUNT 8
 #define STEP_MAX   100
 
-static const char *const schemas[] = {"60s+1 a b/10", "1ms+3 a=5,56,0,900",
+static const char *const schemas[] = {"60s+1 a b/10",
+                                      "1ms+3 a=5,56,0,900",
                                       "31d a b=0,9,56,-7,1,0,1000000",
-                                      "1s+8 a time=1790000000"};
+                                      "1s+8 a time=1790000000",
+                                      "60s+2:split a b",
+                                      "1s:split a=0,0,0 time=1790000000"};
 
 struct link {
     struct uplink_receiver *receiver;
     qres_uplink sender;
     uint64_t time_ns;
     bool is_damaged; /* a damaged state was accepted */
-    unsigned count;  /* of frames that were sent */
+    uint16_t room;
+    unsigned count; /* of frames that were sent */
     uint8_t frames[KEPT_COUNT][QRES_UPLINK_ROOM];
     uint16_t sizes[KEPT_COUNT];
 };
@@ -115,7 +122,8 @@ static void sample(struct link *link, struct dice *dice, unsigned losses) {
         row[0] = row[0] * 5 % 1021;
         link->time_ns += UINT64_C(60000000000);
         qres_uplink_add(&link->sender, row);
-        while ((size = qres_uplink_poll(&link->sender, packet, 20)) != 0) {
+        while ((size = qres_uplink_poll(&link->sender, packet, link->room)) !=
+               0) {
             memcpy(link->frames[link->count % KEPT_COUNT], packet, size);
             link->sizes[link->count++ % KEPT_COUNT] = size;
             if ((losses >> link->count % 8 & 1) == 0) {
@@ -125,17 +133,38 @@ static void sample(struct link *link, struct dice *dice, unsigned losses) {
     }
 }
 
+/* A message with a correct checksum and any report, around any frame. */
+static void forge(struct link *link, struct dice *dice, uint8_t value) {
+    unsigned index = value % KEPT_COUNT;
+    uint8_t piece[9 + QRES_UPLINK_ROOM] = {0, (uint8_t)(192 + value / 4)};
+    size_t size = 9 + (size_t)link->sizes[index];
+    struct uplink_frame frame = {.device = {(const uint8_t *)"a", 1},
+                                 .bytes = {piece, size},
+                                 .time_ns =
+                                     (int64_t)(link->time_ns & INT64_MAX)};
+
+    qres_store32(piece + 5, (uint32_t)dice_u8(dice) << dice_u8(dice) % 25);
+    memcpy(piece + 9, link->frames[index], link->sizes[index]);
+    qres_store16(piece + 2,
+                 (uint16_t)(uplink_hash(0, piece + 4, size - 4) >> 16));
+    FUZZ_REQUIRE(uplink_receiver_put(link->receiver, &frame) == QRES_OK);
+}
+
 static void step(struct link *link, struct dice *dice) {
-    uint8_t action = dice_u8(dice) % 12;
+    uint8_t action = dice_u8(dice) % 14;
     uint8_t value = dice_u8(dice);
     struct fault fault = {0};
 
     if (action == 0) {
-        qres_uplink_init(&link->sender, schemas[value % 4], value / 16);
+        qres_uplink_init(&link->sender, schemas[value % 16 % 6], value / 16);
     } else if (action == 1) {
         FUZZ_REQUIRE(uplink_receiver_configure(link->receiver,
                                                schemas + value % 2,
-                                               value / 2 % 4, 0, &fault) == 0);
+                                               value / 2 % 6, 0, &fault) == 0);
+    } else if (action == 12) {
+        link->room = value % 21; /* below 5, the sender drops rows */
+    } else if (action == 13) {
+        forge(link, dice, value);
     } else if (action == 2) {
         link->time_ns += ((uint64_t)dice_u8(dice) - 128) << value % 57;
     } else if (action == 3) {
@@ -156,6 +185,7 @@ static void step(struct link *link, struct dice *dice) {
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct link link = {.receiver = create(),
+                        .room = 20,
                         .time_ns = UINT64_C(1790000000000000000)};
     struct dice dice = {data, size};
     struct dice text = dice_part(&dice, 255);
@@ -163,7 +193,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
 
     check_schema(text, (struct qres_cell){dice.data, dice.size});
     FUZZ_REQUIRE(
-        uplink_receiver_configure(link.receiver, schemas, 4, 0, &fault) == 0);
+        uplink_receiver_configure(link.receiver, schemas, 6, 0, &fault) == 0);
     qres_uplink_init(&link.sender, schemas[0], 3);
     for (unsigned i = 0; i < STEP_MAX && dice.size != 0; i++) {
         step(&link, &dice);
