@@ -24,9 +24,9 @@
 #define QUOTED_SIZE_MAX 40 /* bytes of input in an error message */
 /* Bounds how far an unbalanced quote makes the scanner look ahead. */
 #define MULTI_LINE_COUNT_MAX 64
-#define KNOWN_SIZE_PER_KEY   512  /* bytes, on average */
-#define OMITTED_SIZE_MIN     1536 /* shorter fields are never omitted */
-#define EPOCH_DIGITS_MIN     9    /* seconds since 1973 */
+#define KNOWN_SIZE_PER_KEY   512 /* bytes, on average */
+#define OMITTED_SIZE_MIN     384 /* shorter fields are never omitted */
+#define EPOCH_DIGITS_MIN     9   /* seconds since 1973 */
 
 enum scan_mode {
     SCAN_EXTENT, /* finds the end of the line, whatever the values are */
