@@ -191,7 +191,8 @@ def repository_names_the_image(engine):
     script = ROOT / "packaging/home_assistant/make_addon.sh"
     store = engine.folder / "store"
     url, image = "https://git.example/Owner/QRES", "images.example/owner/qres-addon"
-    for words in ([url], [url + "#b", image], [url, image + ":1"], [url, image.upper()]):
+    mistakes = [url], [url + "#b", image], [url, image + ":1"], [url, image.upper()]
+    for words in mistakes:
         done = subprocess.run([script, store, *words], capture_output=True)
         assert done.returncode == 2 and not store.exists(), words
     run(script, store, url, image)
