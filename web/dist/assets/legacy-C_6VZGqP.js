@@ -1,1 +1,0 @@
-import{Vn as e}from"./index-BqvHIyNu.js";e();

@@ -1,0 +1,1 @@
+import{Vn as e}from"./index-viAi18Qs.js";e();
