@@ -88,7 +88,7 @@ def size_of(report: Report | None, key: str = "uplink") -> float | None:
 
 
 def without_prior(report: Report) -> str:
-    return re.sub(r"(:silence)?=\S+", "", report["schema"])
+    return re.sub(r"=\S+", "", report["schema"])
 
 
 def measure_sizes(qres: Path, work: Path, dataset: Dataset, payload: int) -> Sizes:

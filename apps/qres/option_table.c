@@ -371,7 +371,8 @@ static const struct cli_option option_table[] = {
      FIELD(uplink.payload), KNOWN_BY(UPLINK), 0, OPTION_COUNT},
     {"wait", "ROWS", "255",
      "sampling periods that a row may wait for its frame to fill, up to 255 "
-     "(default: the most that the schema's :silence allows, otherwise 255)",
+     "(default: what the schema's :silence allows, or 255; a proposed schema "
+     "gets twice the sample's longest silence)",
      FIELD(uplink.wait), KNOWN_BY(UPLINK), 0, OPTION_NUMBER},
     /* The values are sets of PLANNER_RATE_SF12 and PLANNER_RATE_SF10. */
     {"region", "REGION",

@@ -220,7 +220,7 @@ def splits() -> Iterator[Scenario]:
     scenario.send([2150, 4800, 101325], 40)
     yield scenario
 
-    text = "1s+2:split:silence=1m a=0,0 b=0,0 c=0,0 d=0,0"
+    text = "1s+2:split:silence:1m a=0,0 b=0,0 c=0,0 d=0,0"
     title = "the largest row, and a counter that wraps"
     scenario = SplitScenario(title, limits, 0, text)
     for room in (5, 6, 7, 8, 9, 16, 5):

@@ -20,7 +20,8 @@ import uplink
 RULE = ("--rule", "warm: x:t > 30")
 
 
-def add_sensor(field, device, schema, count, pause=0, wait=60, first=0, has_bounds=True):
+def add_sensor(field, device, schema, count, pause=0, wait=60, first=0,
+               has_bounds=True):
     """A calm sensor, whose radio is busy for `pause` periods after each packet.
 
     Returns the minute of its last packet.
@@ -59,7 +60,7 @@ def expect_death(field, last, silence):
 
 def no_duty_cycle_or_parity_raises_an_alert(field):
     """At 1 %, SF7 pauses for 1 period, SF10 for 2, SF11 for 3 and SF12 for 5."""
-    schemas = [f"60s{group}:silence=1h t/100 h" for group in ("", "+1", "+3")]
+    schemas = [f"60s{group}:silence:1h t/100 h" for group in ("", "+1", "+3")]
     field.dilation = 20
     for number, schema in enumerate(schemas):
         for pause in 0, 1, 2, 3, 5:
@@ -70,7 +71,7 @@ def no_duty_cycle_or_parity_raises_an_alert(field):
 
 
 def a_week_is_quiet_and_death_is_reported_soon(field):
-    schema = "10m+1:silence=610m t/100 h"
+    schema = "10m+1:silence:610m t/100 h"
     field.period, field.dilation = 10, 20
     last = add_sensor(field, "barn", schema, 1008, pause=1)
     listen(field, schema)
@@ -81,7 +82,7 @@ def a_week_is_quiet_and_death_is_reported_soon(field):
 
 
 def death_is_reported_beside_a_living_sensor(field):
-    schema = "60s:silence=1h t/100 h"
+    schema = "60s:silence:1h t/100 h"
     last = add_sensor(field, "dead", schema, 200, pause=3, wait=59)
     add_sensor(field, "well", schema, 500, pause=3, wait=59)
     listen(field, schema)
@@ -89,7 +90,7 @@ def death_is_reported_beside_a_living_sensor(field):
 
 
 def frames_that_are_held_after_a_reboot_are_signs_of_life(field):
-    schema = "60s:silence=20m t/100 h"
+    schema = "60s:silence:20m t/100 h"
     add_sensor(field, "barn", schema, 119, wait=19, has_bounds=False)
     last = add_sensor(field, "barn", schema, 200, wait=19, first=119, has_bounds=False)
     listen(field, schema)
@@ -97,7 +98,7 @@ def frames_that_are_held_after_a_reboot_are_signs_of_life(field):
 
 
 def a_lossy_link_gets_more_time(field):
-    schema = "60s:silence=5m t/100 h"
+    schema = "60s:silence:5m t/100 h"
     add_sensor(field, "barn", schema, 1200, wait=4)
     rng = random.Random(1)
     field.frames = [line for i, line in enumerate(field.frames)
@@ -109,11 +110,11 @@ def a_lossy_link_gets_more_time(field):
 
 
 def a_wrong_silence_is_reported_and_replaced(field):
-    schema = "60s:silence=10m t/100 h"
+    schema = "60s:silence:10m t/100 h"
     last = add_sensor(field, "barn", schema, 600, wait=59)
     listen(field, schema)
     field.until(130)
-    assert "is silent for 60 min between frames, but its schema states 10 min" in field.log
+    assert "60 min between frames, but its schema states 10 min" in field.log
     (field.directory.parent / "events").unlink()
     expect_death(field, last, 60)
 

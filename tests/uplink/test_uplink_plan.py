@@ -191,7 +191,7 @@ def the_widest_rows_arrive(directory):
 def firmware_without_the_macro_sends_the_rows_that_fit(directory):
     """A script for release 0.6 passes on only the schema and the wait."""
     firmware = Firmware(directory, "--columns 1,2 --trials 1", can_split=False)
-    assert ":split:silence=" in firmware.plan["schema"]
+    assert ":split:silence:" in firmware.plan["schema"]
     firmware.check_arrival(weather(2), 51)
 
 
@@ -267,9 +267,9 @@ def the_region_decides_and_options_override(_):
         return json.loads(uplink("plan", words, JENA).stdout)["schema"].split(" ", 1)
 
     timing, columns = schema("--payload 242 --region us915 --wait 5")
-    assert timing.startswith("10m+3:split:silence=")
-    assert schema("--region none --wait 5")[0] == "10m+3:silence=1h"
-    assert schema("--region none --wait 5 --split yes")[0] == "10m+3:split:silence=1h"
+    assert timing.startswith("10m+3:split:silence:")
+    assert schema("--region none --wait 5")[0] == "10m+3:silence:1h"
+    assert schema("--region none --wait 5 --split yes")[0] == "10m+3:split:silence:1h"
     assert schema("--payload 242 --wait 5 --release 0.6") == ["10m+3", columns]
     assert (
         "31 days" in uplink("plan", "--columns 1 --period 1d --loss 0 -q", JENA).stderr
@@ -279,7 +279,7 @@ def the_region_decides_and_options_override(_):
 
 def send_keeps_the_stated_silence(_):
     send = partial(
-        uplink, "send", "- -q --schema", "1m:silence=10m x", text=as_table([[1]] * 100)
+        uplink, "send", "- -q --schema", "1m:silence:10m x", text=as_table([[1]] * 100)
     )
     assert (len(send().stdout.splitlines()), send().stderr) == (10, "")
     assert send("--wait", "9").stderr == ""
@@ -290,7 +290,7 @@ def send_keeps_the_stated_silence(_):
         "plan", "-q --loss 0 --region eu868 --period 1s --columns 1 --json", JENA
     )
     assert done.stderr == ""
-    schema = re.sub(r":silence=\S+", ":silence=1m", json.loads(done.stdout)["schema"])
+    schema = re.sub(r":silence:\S+", ":silence:1m", json.loads(done.stdout)["schema"])
     assert (
         "check --region" in uplink("plan", "-q --loss 0 --schema", schema, JENA).stderr
     )

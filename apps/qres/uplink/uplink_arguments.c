@@ -95,7 +95,7 @@ void uplink_say_silence(const struct uplink_schema *schema,
     if (planner_silence_ns(schema, &firmware) <= stated_ns) {
         (void)snprintf(remedy, sizeof remedy, "use --wait %u", firmware.wait);
     }
-    say("warning: the schema states :silence=%s, but this sensor can be silent "
+    say("warning: the schema states :silence:%s, but this sensor can be silent "
         "for %s, so qresd may report it offline by mistake; %s, or state the "
         "longer silence",
         stated, needed, remedy);

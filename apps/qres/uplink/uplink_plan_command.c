@@ -51,6 +51,7 @@ static enum exit_code read_request(const struct options *options,
                                                     : PLANNER_ANY_GROUP,
         .split = uplink->release != 0 ? PLANNER_SPLIT_NO : uplink->split,
         .states_silence = uplink->release == 0,
+        .fits_wait = uplink->wait == OPTION_NOT_GIVEN,
         .firmware = {.rates = rates},
         .spreading_factor =
             uplink->spreading_factor != 0

@@ -335,7 +335,7 @@ static void print_limits(const struct planner_plan *plan) {
         print_paragraph("Without a stated silence, qresd has to guess when the "
                         "sensor is dead.");
         if (rounded_ns != 0) {
-            print_paragraph("To state it, add ':silence=%s' to the schema's "
+            print_paragraph("To state it, add ':silence:%s' to the schema's "
                             "first entry, in the firmware and the recorder.",
                             text);
         }

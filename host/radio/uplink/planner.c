@@ -168,13 +168,18 @@ static unsigned choose_ring(const struct planner_request *request,
 
 /*
  * A wait that could never end would change no frame. The shorter one keeps the
- * silence even if the firmware gets a larger ring or payload.
+ * silence even if the firmware gets a larger ring or payload. Twice the longest
+ * silence of the sample changes none of its frames, and reveals a death sooner.
  */
 static void shorten_wait(const struct planner_request *request,
                          const struct uplink_schema *plain,
                          struct planner_plan *plan) {
     struct planner_firmware built = plan->firmware;
+    size_t fitted = 2 * plan->outcomes[PLANNER_UPLINK].longest_silence;
 
+    if (request->fits_wait && fitted != 0 && fitted < built.wait) {
+        built.wait = (unsigned)fitted;
+    }
     built.ring = choose_ring(request, &plan->outcomes[PLANNER_UPLINK]);
     plan->firmware.wait = planner_effective_wait(plain, &built);
 }

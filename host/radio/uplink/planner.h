@@ -209,6 +209,7 @@ struct planner_request {
     uint32_t group; /* or PLANNER_ANY_GROUP: the schema's, or as `loss` needs */
     enum planner_split split; /* of a proposed schema */
     bool states_silence;      /* likewise */
+    bool fits_wait;           /* to the sample, because none was given */
     struct planner_firmware firmware;
     unsigned spreading_factor;
     double loss;
@@ -323,7 +324,7 @@ void planner_capture_free(struct planner_capture *capture);
 
 /* Writes a period in the largest unit that divides it, such as "10m". */
 void planner_period_write(int64_t period_ns, char out[PLANNER_PERIOD_SIZE]);
-/* Writes a schema's first entry, such as "10m+3:split:silence=4h". */
+/* Writes a schema's first entry, such as "10m+3:split:silence:4h". */
 void planner_timing_write(const struct uplink_schema *schema,
                           char out[PLANNER_TIMING_SIZE]);
 /* Rounds a silence up to what a schema can state. Returns 0 above 31 days. */

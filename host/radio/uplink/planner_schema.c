@@ -100,7 +100,7 @@ void planner_timing_write(const struct uplink_schema *schema,
     (void)snprintf(out, PLANNER_TIMING_SIZE, "%s%s%s%s%s", period,
                    schema->group != 0 ? group : "",
                    schema->splits ? ":split" : "",
-                   schema->silence_ns != 0 ? ":silence=" : "", silence);
+                   schema->silence_ns != 0 ? ":silence:" : "", silence);
 }
 
 /* Omits the numbers at the end that have their default values. */

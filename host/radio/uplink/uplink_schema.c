@@ -98,20 +98,20 @@ static int64_t read_period_ns(const char **at) {
 static int read_options(const char **at, const char *entry,
                         struct uplink_schema *schema, struct fault *fault) {
     schema->splits = skip_text(at, ":split");
-    if (skip_text(at, ":silence=")) {
+    if (skip_text(at, ":silence:")) {
         schema->silence_ns = read_period_ns(at);
         if (schema->silence_ns < schema->period_ns ||
             schema->silence_ns > PERIOD_MAX_NS) {
             return refuse(fault, entry,
                           "expected a silence from the period to 31d, as in "
-                          "60s:silence=1h");
+                          "60s:silence:1h");
         }
     }
     return ends_entry(*at)
                ? QRES_OK
                : refuse(fault, entry,
-                        "expected :split, :silence=DURATION or both in this "
-                        "order, as in 60s+3:split:silence=1h");
+                        "expected :split, :silence:DURATION or both in this "
+                        "order, as in 60s+3:split:silence:1h");
 }
 
 static int read_timing(const char **at, struct uplink_schema *schema,

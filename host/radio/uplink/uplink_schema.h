@@ -51,7 +51,7 @@ struct uplink_schema {
     uint8_t group; /* data frames per parity frame; 0: no parity */
     bool splits;   /* `:split`: a frame may be sent in several packets */
     int64_t period_ns;
-    int64_t silence_ns;  /* `:silence=`: between two data frames; 0: unknown */
+    int64_t silence_ns;  /* `:silence:`: between two data frames; 0: unknown */
     bool has_clock;      /* a column named `time` gives each row its time */
     size_t clock_column; /* its index */
     size_t column_count;

@@ -14,7 +14,7 @@ const uint8_t NWK_KEY[16] = {0}, APP_KEY[16] = {0};
 // A row every minute, parity after 3 packets; a row waits at most 15 periods.
 // With ":split", rows fit any data rate, and the recorder learns of dropped ones.
 // The silence covers 16 periods and the pauses after two packets at SF12.
-qres_uplink up = QRES_UPLINK("60s+3:split:silence=30m a0 a1", 15);
+qres_uplink up = QRES_UPLINK("60s+3:split:silence:30m a0 a1", 15);
 uint32_t sampled_ms, sent_ms;
 uint32_t pause_ms = 150000;  // after the join request, at SF12
 uint16_t dropped;

@@ -14,7 +14,7 @@ EthernetUDP udp;
 // A row every 10 s, parity after 3 packets; a row waits at most 60 periods,
 // unless a pin has moved by more than 8. With ":split", no row is too large,
 // and the recorder learns of dropped ones.
-qres_uplink up = QRES_UPLINK("10s+3:split:silence=11m a0 a1", 60);
+qres_uplink up = QRES_UPLINK("10s+3:split:silence:11m a0 a1", 60);
 const uint32_t BOUNDS[] = {8, 8};
 uint32_t sampled_ms;
 
