@@ -175,3 +175,16 @@ test("a dead device of three entities is one alert, and a lost recorder leaves n
   };
   await visit("overview", use, { at: site.address, losing: true });
 });
+
+test("an entity that also arrives through statestream has one row, with the rules of both", async () => {
+  await restart(...OPTIONS, "--rule", "hot: statestream:state{entity_id=t7} > 20");
+  await write('°C,domain=sensor,entity_id=t7 value=23.5,friendly_name_str="Loft"');
+  // In the same database, this would be a change of unit.
+  const body = 'statestream,domain=sensor,entity_id=t7 state=23.5,friendly_name="Loft"\nstatestream,domain=button,entity_id=b friendly_name="Loft bell"';
+  assert.ok((await fetch(`${home.address}write?db=mqtt`, { method: "POST", body })).ok);
+  await visit("overview", async (page) => {
+    const rows = page.locator("article li").filter({ hasText: "Loft" });
+    await shows(rows, /23\.5 °C.*Rule firing/s);
+    assert.equal(await rows.count(), 1);
+  });
+});

@@ -37,8 +37,9 @@
     return [diskWarning ? "--prestorm" : "--ok", alertCount(alerts)];
   });
   const totals = $derived.by(() => {
-    const entityCount = devices?.filter(({ names }) => names.isEntity).length ?? 0;
-    const deviceCount = (devices?.length ?? 0) - entityCount;
+    const entities = devices?.filter(({ names }) => names.isEntity) ?? [];
+    const entityCount = new Set(entities.map(({ key }) => key)).size;
+    const deviceCount = (devices?.length ?? 0) - entities.length;
     const parts = [
       deviceCount > 0 && some(deviceCount, "device"),
       entityCount > 0 && `${count(entityCount)} ${entityCount > 1 ? "entities" : "entity"}`,

@@ -66,6 +66,8 @@ function deviceCard(device: Device, conditionOf: ConditionOf): Card {
 /** Its state, and any attribute with a rule or an alert. Home Assistant sends many states both as text and as 0 or 1. */
 function entityRows(device: Device, conditionOf: ConditionOf): Row[] {
   const states = ["state", "value"].flatMap((name) => device.sensors.filter(({ field }) => field === name));
+  // Statestream also has the attributes of an entity whose state has never been known.
+  if (states.length === 0 && device.sensors.some(({ field }) => field === "friendly_name")) return [];
   const main = states.sort((a, b) => b.time - a.time)[0] ?? device.sensors[0]!;
   const attributes = device.sensors.filter((one) => one !== main && !states.includes(one));
   const own = device.sensors.filter((one) => !attributes.includes(one)).map((one) => conditionOf(device, one));
@@ -75,6 +77,16 @@ function entityRows(device: Device, conditionOf: ConditionOf): Row[] {
       .map((sensor) => toRow(device, sensor, conditionOf(device, sensor)))
       .filter(({ need, sensor }) => need !== "none" || sensor.field === "current_temperature"),
   ];
+}
+
+/** An entity that arrives by both routes has the rows of the InfluxDB integration, whose text fields end in _str. */
+function joinRoutes(routes: Device[], conditionOf: ConditionOf): Row[] {
+  const [stored, ...others] = routes.filter(({ sensors }) => sensors.some(({ field }) => field.endsWith("_str")));
+  if (!stored || others.length > 0 || routes.length !== 2) return routes.flatMap((one) => entityRows(one, conditionOf));
+  const [main, ...attributes] = entityRows(stored, conditionOf);
+  const [state, ...streamed] = entityRows(routes.find((one) => one !== stored)!, conditionOf);
+  if (!main || !state) return routes.flatMap((one) => entityRows(one, conditionOf));
+  return [toRow(stored, main.sensor, merge([main, state])), ...attributes, ...streamed.filter(({ need }) => need !== "none")];
 }
 
 function groupTitle({ need, device: { names, key } }: Row): string {
@@ -97,7 +109,8 @@ function entityCards(entities: Row[]): Card[] {
 
 /** The most urgent first. */
 export function arrangeCards(devices: Device[], conditionOf: ConditionOf): Card[] {
-  const groups = entityCards(devices.filter(({ names }) => names.isEntity).flatMap((one) => entityRows(one, conditionOf)));
+  const entities = groupBy(devices.filter(({ names }) => names.isEntity), ({ key }) => key);
+  const groups = entityCards([...entities.values()].flatMap((routes) => joinRoutes(routes, conditionOf)));
   const cards = devices.filter(({ names }) => !names.isEntity).map((one) => deviceCard(one, conditionOf));
   return [...groups, ...cards].sort((a, b) => byNeed(a, b) || rank(a.state) - rank(b.state));
 }
