@@ -1,1 +1,0 @@
-import{Vn as e}from"./index-viAi18Qs.js";e();

@@ -1,0 +1,1 @@
+import{Vn as e}from"./index-CgS8fI2t.js";e();
