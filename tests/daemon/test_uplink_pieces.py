@@ -75,6 +75,19 @@ def a_restart_between_two_pieces_loses_no_row(site):
            [len(packets), 0, 1])
 
 
+def the_longest_rows_arrive_in_the_smallest_packets(_):
+    schema = "60s:split " + " ".join(f"c{i}" for i in range(32))
+    sender = SplittingSender(schema, 0, columns=32)
+    rows = [[(-1) ** i * (2**31 - 1 - i - k) for i in range(32)] for k in range(3)]
+    packets = [Frame("a", data, NOON + 60 * k)
+               for k, row in enumerate(rows) for data in sender.send(row, 5)]
+    assert len(packets) > 3 * 100, len(packets)
+    printed = decode(lines(packets), schema).stdout.splitlines()[1:]
+    expect([[int(cell) for cell in line.split(",")[2:]] for line in printed], rows)
+    done = decode(lines(packets[1:100]), schema)
+    assert done.returncode == 1 and "complete no frame: 99" in done.stderr, done.stderr
+
+
 def pieces_wait_for_their_schema(site):
     packets = sample(range(-100, -50)) + sample(range(-50, 0), room=51)
     listen(site, "60s other")
@@ -110,7 +123,7 @@ def dropped_rows_are_counted_and_notified_once(site):
     counts = device(site)
     expect([counts[key] for key in ("rows_dropped", "rows_lost", "boots")],
            [sender.dropped, 0, 1])
-    metric = f'qres_uplink_rows_dropped_total{{stream="x",device="a"}} {sender.dropped}\n'
+    metric = f'uplink_rows_dropped_total{{stream="x",device="a"}} {sender.dropped}\n'
     assert sender.dropped > dropped and metric in site.request("GET", "/metrics").text
     site.expect(1430, "no data received")
     site.expect(1480, "no device has reported dropped rows")
@@ -130,6 +143,7 @@ def firmware_that_cannot_split_is_reported(site):
 
 CASES = [
     a_restart_between_two_pieces_loses_no_row,
+    the_longest_rows_arrive_in_the_smallest_packets,
     pieces_wait_for_their_schema,
     dropped_rows_are_counted_and_notified_once,
     firmware_that_cannot_split_is_reported,

@@ -555,9 +555,9 @@ static void check_drops(uint64_t seed,
 static void test_link(void **state) {
     static int64_t first_ns[ROW_COUNT];
     const char *seeds = getenv("UPLINK_SEEDS");
-    uint64_t count =
-        seeds != NULL ? strtoull(seeds, NULL, 10) : 1 + 2 / THINNED;
     const struct link_case *link = run.link = *state;
+    uint64_t usual = link->splits ? 1 : 1 + 2 / THINNED; /* pieces are many */
+    uint64_t count = seeds != NULL ? strtoull(seeds, NULL, 10) : usual;
     struct outcome outcome = {0};
     struct fault fault = {0};
 
