@@ -27,7 +27,8 @@ def sample(minutes, sender=None, is_jammed=lambda _: False, room=11):
     """Each row has its time in minutes after NOON, and exceeds 11 bytes."""
     sender, packets = sender or SplittingSender(SCHEMA, 0, ring=64), []
     for minute in minutes:
-        sent = sender.send([minute, 2150, 4800, 101325], 0 if is_jammed(minute) else room)
+        row = [minute, 2150, 4800, 101325]
+        sent = sender.send(row, 0 if is_jammed(minute) else room)
         packets += [Frame("a", data, NOON + 60 * minute) for data in sent]
     return packets
 
