@@ -81,6 +81,11 @@ class Recorder:
     def rows(self, statement: str) -> list[list[Any]]:
         return [row for table in self.query(statement) for row in table["values"]]
 
+    def fields(self) -> dict[str, set[tuple[str, str]]]:
+        """The names and types of each measurement's fields."""
+        return {table["name"]: {(name, kind) for name, kind in table["values"]}
+                for table in self.query("SHOW FIELD KEYS")}
+
     def list_entities(self) -> dict[str, list[Series]]:
         found = defaultdict(list)
         for (key,) in self.rows("SHOW SERIES WHERE entity_id != ''"):
@@ -104,6 +109,12 @@ class Recorder:
     def last_before(self, all_series: list[Series], end: int) -> int:
         return max((found for series in all_series for found in self.times(
             series, f"time < {end} ORDER BY time DESC LIMIT 1")), default=EARLIEST)
+
+
+def is_statestream(fields: set[tuple[str, str]]) -> bool:
+    """The integration has friendly_name_str, and puts numeric states into `value`."""
+    return ("friendly_name", "string") in fields or (
+        ("state", "float") in fields and ("value", "float") not in fields)
 
 
 def unescape(text: str) -> str:
@@ -147,16 +158,18 @@ class Import:
     # ---- the recorder ----
 
     def choose_database(self, name: str | None, configured: set[str]) -> None:
-        found = {}
+        found, foreign = {}, set(configured)
         # A query in a database that does not exist would read all the others.
-        for (database,) in self.recorder.rows("SHOW DATABASES"):
+        for (database,) in self.recorder.rows("SHOW DATABASES") or [[""]]:
             self.recorder.database = database
+            foreign |= {stream for stream, fields in self.recorder.fields().items()
+                        if is_statestream(fields)}
             entities = {}
             for entity, all_series in self.recorder.list_entities().items():
-                if own := [s for s in all_series if s.measurement not in configured]:
+                if own := [s for s in all_series if s.measurement not in foreign]:
                     entities[entity] = own
             if entities:
-                found[database] = entities
+                found[database or "home_assistant"] = entities
         if name is None and len(found) > 1:
             raise UsageError("several databases have entities: "
                              f"{', '.join(found)}; choose one with --database")
@@ -167,7 +180,7 @@ class Import:
                      f"database {self.recorder.database}; the history joins its rows "
                      "only if it will use that database and the default measurements "
                      "and tags")
-        for stream in sorted(configured) if not self.stored else ():
+        for stream in sorted(foreign) if not self.stored else ():
             if self.recorder.rows(f"SHOW TAG VALUES FROM {quote(stream)} WITH KEY = "
                                   "entity_id LIMIT 1"):
                 self.say(f"qres: warning: the history cannot join the stream {stream}, "
@@ -195,8 +208,8 @@ class Import:
                     found, key=lambda one: self.recorder.last_before([one], NEVER))
                 for name, found in self.stored.items() if ":" not in name}
         # The integration adds the unit as a field unless it is the measurement.
-        named = {table["name"] for table in self.recorder.query("SHOW FIELD KEYS")
-                 if any(row[0] == f"{UNIT}_str" for row in table["values"])}
+        named = {name for name, fields in self.recorder.fields().items()
+                 if (f"{UNIT}_str", "string") in fields}
         members = defaultdict(set)
         for entity in entities:
             if (series := live.get(entity.name)) and UNIT not in series.tags:

@@ -100,7 +100,8 @@ def rows_have_the_shape_of_the_integration(site):
               "rgb": 25510, "version_str": "1.2.3", "far_str": "12.5 km", "far": 12.5,
               "one_str": "5 m", "a b,c=": 4, "state__str": "x"}
     assert site.rows() == {
-        "°C,sensor,freezer": [(1.000002, {"value": -19, "friendly_name_str": "Freezer"})],
+        "°C,sensor,freezer": [
+            (1.000002, {"value": -19, "friendly_name_str": "Freezer"})],
         "UV index,sensor,uv": [(0, {"value": 2})],
         "cover.hall,cover,hall": [
             (0, {"state": "open", "value": 1, "value_": 3, **shared}),
@@ -239,6 +240,10 @@ def statestream_is_not_joined(site):
                         {"Content-Type": "application/json"}).status == 200
     assert "cannot join the stream ha" in site.run("-q")
     assert site.values() == states([0])
+    site.stop()
+    site.serve()  # the stream's rows outlast its configuration
+    assert "cannot join the stream ha" in site.run("--database", "other")
+    assert site.values(database="other") == states([0])
 
 
 def the_file_is_only_read(site):
