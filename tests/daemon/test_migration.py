@@ -256,6 +256,23 @@ def guide_works_as_written(node):
     assert "house.autogen.power: solar has 201 values in InfluxDB and 200" in output
 
 
+def a_bucket_of_version_2_is_imported_as_written(node):
+    """A shell function stands in for the export, which is plain line protocol."""
+    server = Influx(node)
+    guide = (ROOT / "docs/guides/migrate-from-influxdb.md").read_text()
+    (steps,) = re.findall(r"```bash\n(.*?)```", guide, re.DOTALL)
+    shutil.copy(SCRIPT, node.folder)
+    (node.folder / "token").write_text("unused")
+    export = f"influxd() {{ echo 'power,room=a w=5 {T0}000000000'; }}\n"
+    steps = export + steps.replace("8087", str(server.port))
+    status, output = run(node, ["sh", "-ec", steps])
+    assert status == 0, output
+    query = "/query?db=BUCKET&epoch=s&q=SELECT+w+FROM+autogen.power"
+    (result,) = node.request("GET", query).json()["results"]
+    assert result["series"][0]["values"] == [[T0, 5]], result
+    assert "BUCKET" in node.request("GET", "/query?q=SHOW+DATABASES").text
+
+
 def real_exports_are_imported(_):
     if shutil.which("influx_inspect") == str(FILES / "influx_inspect"):
         variables = {**os.environ, "GOBIN": str(BUILD), "CGO_ENABLED": "0"}
@@ -333,6 +350,7 @@ CASES = (
     streams_outnumber_the_descriptors,
     export_is_imported_twice,
     guide_works_as_written,
+    a_bucket_of_version_2_is_imported_as_written,
 )
 LONG_CASES = real_exports_are_imported, large_import_loses_and_refuses_nothing
 
