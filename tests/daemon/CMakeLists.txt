@@ -261,6 +261,8 @@ if(curl AND mosquitto AND http_server)
   recorder_tests(peers statestream unprotected)
   recorder_test(incident_truth GROUP slow)
   long_recorder_test(ntfy recorder test_ntfy.py)
+  long_recorder_test(home_assistant mqtt test_home_assistant.py)
+  set_tests_properties(long.home_assistant PROPERTIES FIXTURES_REQUIRED wheel)
   sized_recorder_test(forward.kills forward test_forward.py 60 500
     kills_lose_and_duplicate_nothing)
   long_recorder_test(forward.sites forward test_forward_mqtt.py

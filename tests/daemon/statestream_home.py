@@ -15,6 +15,7 @@ from stepped_recorder import SteppedRecorder
 GUIDE = (ROOT / "docs/guides/home-assistant.md").read_text()
 STEP_S = 20  # well within MQTT's keep-alive
 PROMISE_MIN = 15
+ABOUT_STARTS = "watching", "interrupted"
 
 
 def guide_block(language, word):
@@ -77,11 +78,10 @@ class Home:
     def expect(self, minutes, *titles):
         """Returns the notifications of that time, which have exactly these titles."""
         self.wait(minutes)
-        self.until(lambda: not any(
-            each["queued"] for each in self.recorder.status()["notifications"]["targets"]),
-            "the delivery")
+        self.until(lambda: not self.recorder.status()["notifications"]["queued"],
+                   "the delivery")
         posts, self.seen = self.hook.posts[self.seen:], len(self.hook.posts)
-        posts = [each for each in posts if each["kind"] not in ("watching", "interrupted")]
+        posts = [each for each in posts if each["kind"] not in ABOUT_STARTS]
         assert sorted(each["title"] for each in posts) == sorted(titles), (
             [each["message"] for each in posts], self.recorder.log)
         return posts

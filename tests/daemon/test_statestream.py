@@ -29,8 +29,9 @@ def freezer(home, state, with_influxdb=False):
 
 def write_freezer(home, state):
     home.recorder.write(
-        f'°C,domain=sensor,entity_id=freezer value={state},friendly_name_str="Kühltruhe" '
-        f"{int(home.recorder.now_s)}000000000\n", "/write?db=home_assistant")
+        f"°C,domain=sensor,entity_id=freezer value={state},"
+        f'friendly_name_str="Kühltruhe" {int(home.recorder.now_s)}000000000\n',
+        "/write?db=home_assistant")
 
 
 def each_kind_of_entity_is_reported_and_recovers(node):
@@ -166,6 +167,21 @@ def an_offline_entity_is_not_reported_again(node):
         home.expect(PROMISE_MIN, "No data from Kühltruhe")
 
 
+def a_damaged_file_and_an_exemption_end_cleanly(node):
+    with open_home(node.folder, NOON) as home:
+        home.start()
+        home.publish(named("unavailable", "light.a"))
+        home.expect(10, "No data from A")
+        home.recorder.stop()
+        (file,) = node.state.glob("mqtt/*.entities")
+        file.write_bytes(b"\xff\n-1\t\t\t\t\n9\t9\t\tgone\tstate\n1\t0\t\tstatestream")
+        home.start()
+        home.expect(10)
+        home.recorder.stop()
+        home.start("series = *{domain=light} hold=forever")
+        home.expect(10, "Resolved: A")
+
+
 def any_state_or_attribute_is_stored(node):
     with open_home(node.folder, NOON) as home:
         home.start()
@@ -201,6 +217,7 @@ if __name__ == "__main__":
         rules_of_both_routes_lose_their_readings_once,
         a_no_data_rule_does_not_postpone_the_report,
         an_offline_entity_is_not_reported_again,
+        a_damaged_file_and_an_exemption_end_cleanly,
         any_state_or_attribute_is_stored,
         a_row_of_the_influxdb_integration_ends_the_alert,
     ]))
