@@ -206,6 +206,27 @@ static int reuse_dropped_source(struct source_set *set,
     return init_source_in_set(set, found, setting);
 }
 
+/*
+ * Queries take oven.text for a measurement unless the stream `oven` exists. A
+ * configured one gets its directory, so that no writer can pose as its text.
+ */
+static void claim_configured_name(const struct source_set *set,
+                                  const char *stored) {
+    const char *state = set->config.state;
+    char name[STREAM_NAME_SIZE];
+
+    (void)stream_name_unescape(stored, name);
+    while (stream_name_is_internal(name)) {
+        *strrchr(name, '.') = '\0';
+        if (name_table_find(&set->names, qres_cell_of(name)) <
+            set->settings->count) {
+            (void)platform_mkdir(STATE_PATH("%s/archive", state), 0777);
+            (void)platform_mkdir(STATE_PATH("%s/archive/%s", state, name),
+                                 0777);
+        }
+    }
+}
+
 /* The name must be new. Returns NULL after an error. */
 static struct source *add_measurement(struct source_set *set, const char *name,
                                       struct fault *fault) {
@@ -221,6 +242,9 @@ static struct source *add_measurement(struct source_set *set, const char *name,
     if (has_day_files(set->config.state, name)) {
         (void)refuse_foreign(name, fault);
         return NULL;
+    }
+    if (!set->config.is_test) {
+        claim_configured_name(set, name);
     }
     setting.name = strdup(name);
     result = setting.name == NULL ? QRES_E_MEMORY
