@@ -58,7 +58,8 @@ class Recorder:
         if status < 300 or (body and status in (400, 413)):
             return status, content
         problem = f"{self._http.url}: {read_refusal(content)[1] or f'status {status}'}"
-        if status in (401, 403):
+        # Home Assistant's own port also answers 401, but not with JSON.
+        if status in (401, 403) and content.startswith(b"{"):
             raise UsageError(f"{problem}; the import reads and writes, so it requires "
                              "the full token, in --token-file or $QRES_TOKEN")
         raise SwarmConnectionError(f"{problem}; expected a recorder with influx = yes")
@@ -306,6 +307,8 @@ class Import:
                       if key == UNIT or key in shape.tag_attributes
                       or (key == "device_class" and shape.naming != UNIT)
                       or (key == "friendly_name" and entity.states_id is None)}
+        if conversion and entity.attributes.get("device_class") == "temperature_delta":
+            conversion = conversion[0], 0.0
         if ":" in entity.name:
             self.unjoined["external statistics have no live series"].append(entity.name)
         elif unit != target and conversion is None:
@@ -318,9 +321,16 @@ class Import:
                          end: int, resume: int) -> Iterator[str]:
         """Hours that end by `end`. Those after `resume` follow the stored rows."""
         head, tail, conversion = self.statistics_frame(entity, shape)
+
+        def format_hour(value: float, at: int) -> str:
+            if conversion is not None:
+                value = float(f"{value * conversion[0] + conversion[1]:.15g}")
+            return f"{head}value={value!r}{tail}{at}\n"
+
         # A mean holds from the start of its hour, and a meter is read at the end.
         offset = 3599 * SECOND if entity.has_sum else 0
         following = stored.first_from(EARLIEST)
+        before = None  # the previous value, if the recorder has no row of its hour
         for page in self.source.statistics(entity):
             for seconds, _, value in page:
                 start = int(seconds) * SECOND
@@ -332,12 +342,18 @@ class Import:
                 elif at == following:
                     self.skipped[HOURS, PRESENT] += 1
                     following = stored.first_from(at + 1)
-                elif following < start + 3600 * SECOND and start <= resume:
-                    self.skipped[HOURS, LIVE] += 1
+                elif following >= start + 3600 * SECOND or start > resume:
+                    yield format_hour(value, at)
                 else:
-                    if conversion is not None:
-                        value = float(f"{value * conversion[0] + conversion[1]:.15g}")
-                    yield f"{head}value={value!r}{tail}{at}\n"
+                    # A change between two hours without rows reveals an outage.
+                    first = stored.first_from(start)
+                    is_empty = first >= start + 3600 * SECOND
+                    is_change = before is not None and not math.isclose(value, before)
+                    if is_empty and is_change:
+                        yield format_hour(value, at)
+                    else:
+                        self.skipped[HOURS, PRESENT if first == at else LIVE] += 1
+                    before = value if is_empty or first == at else None
 
     def add_entity(self, entity: Entity, shape: Shape) -> None:
         stored = StoredTimes(self.recorder, self.stored.get(entity.name, []))

@@ -157,6 +157,29 @@ def later_runs_add_only_what_is_missing(site):
     assert "imported 0 states and 0 hourly" in site.run()
 
 
+def statistics_fill_an_outage_but_not_a_rest(site):
+    site.add_freezer([0])
+    rest = [(3600 * h, 7.0) for h in range(-20, -10)]
+    site.home.add_statistics("sensor.freezer", "°C",
+                             [(T + at, v) for at, v in rest + means(range(-10, 0))])
+    live = [(-72000 + 60, 7), (-36000 + 60, -9), (-18000 + 60, -4), *states([0])]
+    site.serve()
+    site.write(*(f"°C,domain=sensor,entity_id=freezer value={value} "
+                 f"{round((T + at) * 1000)}" for at, value in live), precision="ms")
+    site.run()
+    assert site.values() == sorted(live + means([-8, -7, -6, -3, -2, -1]))
+    assert "imported 0 states and 0 hourly" in site.run()
+
+
+def a_temperature_difference_has_no_offset(site):
+    site.home.add_states("sensor.rise", [(T, 2)], unit_of_measurement="°C",
+                         device_class="temperature_delta")
+    site.home.add_statistics("sensor.rise", "°F", [(T - 3600, 18)])
+    site.serve()
+    site.run()
+    assert site.values("°C,sensor,rise") == [(-3600, 10), (0, 2)]
+
+
 def a_live_row_may_be_later_than_its_state(site):
     site.add_freezer(range(3))
     site.serve()
@@ -346,6 +369,7 @@ def history_raises_no_alert(site):
 sys.exit(tap.run([
     rows_have_the_shape_of_the_integration, statistics_precede_the_states,
     later_runs_add_only_what_is_missing, a_live_row_may_be_later_than_its_state,
+    statistics_fill_an_outage_but_not_a_rest, a_temperature_difference_has_no_offset,
     interruptions_leave_no_hole, the_shape_comes_from_the_live_rows,
     statestream_is_not_joined, the_file_is_only_read, unknown_files_are_refused,
     refusals_and_retention_are_reported, history_raises_no_alert,
