@@ -8,7 +8,7 @@
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 tree=$here/../..
-if { [ $# != 1 ] && [ $# != 3 ]; } || [ -e "$1" ]; then
+if { [ $# != 1 ] && [ $# != 3 ]; } || [ -e "$1" ] || [ "${1#-}" != "$1" ]; then
     echo "usage: make_addon.sh DIRECTORY [URL IMAGE]; DIRECTORY must not exist" >&2
     exit 2
 fi
@@ -20,7 +20,8 @@ describe() {
     sed "s/@VERSION@/$version/" "$here/config.yaml.in" >"$1/config.yaml"
     cp -R "$here/translations" "$here/icon.png" "$tree/CHANGELOG.md" "$1"
     # Links into the manual would be broken in Home Assistant.
-    sed 's/\[\([^]]*\)\]([^)]*)/\1/g' "$tree/docs/guides/home-assistant.md" >"$1/DOCS.md"
+    sed 's/ (\[details\]([^)]*))//; s/\[\([^]]*\)\]([^)]*)/\1/g' \
+        "$tree/docs/guides/home-assistant.md" >"$1/DOCS.md"
 }
 
 # The Supervisor would hide an add-on with an invalid value, and only log why.

@@ -55,13 +55,13 @@ static void note_cell(struct source *source, struct qres_cell key,
     if (slot->id == id && slot->time_ns != time_ns) {
         int size = name.size < SHOWN_NAME_MAX ? (int)name.size : SHOWN_NAME_MAX;
 
-        (void)snprintf(unused->warning, sizeof unused->warning,
-                       "the rows are dated at their arrival, although '%.*s' "
-                       "has changing timestamps; if those are the times of the "
-                       "rows, record them again with --time %s=%.*s",
-                       size, (const char *)name.text,
-                       source->stream.config.name, size,
-                       (const char *)name.text);
+        (void)snprintf(
+            unused->warning, sizeof unused->warning,
+            "the rows are dated at their arrival, although '%.*s' "
+            "has changing timestamps; if those are the times of the "
+            "rows, delete them and record them again with --time %s=%.*s",
+            size, (const char *)name.text, source->stream.config.name, size,
+            (const char *)name.text);
         unused->export_count +=
             llabs(now_s - slot->arrival_s) <= BULK_S &&
             llabs(now_s - series_seconds(slot->time_ns)) > RECENT_S;
