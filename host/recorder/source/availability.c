@@ -124,7 +124,9 @@ static bool has_tags_of(const char *label, const char *own) {
 enum entity_state availability_find(const struct availability *all,
                                     struct alert_key key) {
     const struct source *source =
-        all->entities.count != 0 ? source_set_find(all->set, key.stream) : NULL;
+        all->entities.count != 0 && strstr(key.series, "entity_id=") != NULL
+            ? source_set_find(all->set, key.stream)
+            : NULL;
 
     for (size_t i = 0; source != NULL && i < all->entities.count; i++) {
         const struct entity *each = &all->entities.items[i];
@@ -310,8 +312,11 @@ static void compare_routes(struct availability *all, struct entity *entity) {
         struct source *source = &all->set->sources[i];
         struct device_silence *silence = &source->stream.monitor.silence;
 
-        for (uint32_t k = 0;
-             source->type != &topic_source && k < silence->entries.count; k++) {
+        if (source->type == &topic_source || silence->behaviours == NULL ||
+            !silence->behaviours->has_entities) {
+            continue;
+        }
+        for (uint32_t k = 0; k < silence->entries.count; k++) {
             const struct silence_entry *entry = &silence->entries.items[k];
             bool is_newer = entry->cadence.newest_s > entity->since_s + SKEW_S;
 
