@@ -170,6 +170,44 @@ def units_come_from_the_rows(node):
     node.wait_for(lambda: look_up(server, "kvarh", label("sensor.a")) == wanted)
 
 
+def a_past_threshold_alert_has_number_and_word(node):
+    server = start(node, "--rule=ajar: *:value > 0.5")
+    for age, value in (9, 1), (8, 0):
+        post(server, row("binary_sensor.door", f'device_class_str="door",value={value}',
+                         age=age))
+    (past,) = server.ask("GET", "/api/v1/alerts").json()["alerts"]
+    assert past["text"].endswith(", worst value 1 (open)"), past
+    expect(past["worst_value"], "1")
+
+
+def a_removed_unit_and_class_are_forgotten(node):
+    bare = 'friendly_name_str="A",value=5'
+    full = f'device_class_str="battery",unit_of_measurement_str="%",{bare}'
+    server = start(node, LOW, speed=10)
+    old = bare.replace("A", "Old")
+    for fields, age in (full, 9), ("value=5", 8), (old, 9000):
+        post(server, row("sensor.a", fields, "state", age))
+    expect(look_up(server, "state", label("sensor.a")), ("A", "%"))
+    expect(len(active(server)), 1)
+    post(server, row("sensor.a", bare, "state"))
+    node.wait_for(lambda: not checked(server) and not active(server))
+    expect(look_up(server, "state", label("sensor.a")), ("A", ""))
+    server.stop()
+    expect(look_up(start(node), "state", label("sensor.a")), ("A", ""))
+
+
+def another_unit_system_is_no_flood(node):
+    hook = Webhook()
+    server = start(node, "--webhook", hook.url, "--webhook-group=yes",
+                   "--rule=hot: *:value > 90", "--rule=cold: °C:value < 5", speed=100)
+    for age, unit in (60, "°C"), (0, "°F"):
+        post(server, b"".join(row(f"sensor.s{i}", "value=60", unit, age)
+                              for i in range(100)))
+    node.wait_for(lambda: sum(len(each["alerts"]) for each in hook.posts) == 200)
+    assert len(hook.posts) <= 6, [each["title"] for each in hook.posts]
+    assert any("for the stream °F," in each["message"] for each in hook.posts)
+
+
 def a_measurement_is_found_under_both_forms(node):
     forms = {"text.text": "text%2Etext", "sensor.hours": "sensor%2Ehours",
              "Küche.text": "K%C3%BCche%2Etext", "a%2Fb": "a%252Fb"}
@@ -192,6 +230,9 @@ CASES = (
     one_id_in_several_domains_is_reported_once,
     messages_have_the_word_of_the_row,
     units_come_from_the_rows,
+    a_past_threshold_alert_has_number_and_word,
+    a_removed_unit_and_class_are_forgotten,
+    another_unit_system_is_no_flood,
     a_measurement_is_found_under_both_forms,
 )
 

@@ -142,6 +142,7 @@ static void merge_attributes(struct display_names *names,
             set_attribute(&device->texts[i], texts[i])) {
             names->has_changed = true;
             names->class_changes += i == ATTRIBUTE_CLASS;
+            names->unit_changes += i == ATTRIBUTE_UNIT;
         }
     }
 }
@@ -259,6 +260,19 @@ static void read_state_word(struct statement *statement) {
     }
 }
 
+/* The InfluxDB integration sends all attributes with each state. */
+static void read_removals(struct statement *statement) {
+    if (statement->suits_any_device &&
+        statement->texts[ATTRIBUTE_NAME].size != 0 &&
+        (statement->value != NULL || statement->state.size != 0)) {
+        for (size_t i = ATTRIBUTE_UNIT; i <= ATTRIBUTE_CLASS; i++) {
+            if (statement->texts[i].text == NULL) {
+                statement->texts[i] = qres_cell_of("");
+            }
+        }
+    }
+}
+
 void display_names_note(struct display_names *names, const char *stream,
                         const struct series_row *row) {
     const int64_t time_s = series_seconds(row->time_ns);
@@ -280,6 +294,7 @@ void display_names_note(struct display_names *names, const char *stream,
     device->is_entity = device->is_entity || display_key_is_entity(row->key);
     if (device->is_entity) {
         read_state_word(&statement);
+        read_removals(&statement);
         role = device->has_shown_role ? NULL : find_role(&statement, row->key);
         device->has_shown_role |= role != NULL;
     }
@@ -345,6 +360,17 @@ struct qres_cell display_names_class(const struct display_names *names,
     return names != NULL
                ? display_names_attribute(names, stream, key, ATTRIBUTE_CLASS)
                : qres_cell_of("");
+}
+
+bool display_names_lost_class(const struct display_names *names,
+                              const char *stream, struct qres_cell key) {
+    uint8_t id[DEVICE_ID_SIZE];
+    uint32_t number = name_table_find(&names->ids, join_id(stream, key, id));
+    const char *text = number != NAME_NONE
+                           ? names->devices.items[number].texts[ATTRIBUTE_CLASS]
+                           : NULL;
+
+    return text != NULL && text[0] == '\0';
 }
 
 /* False if the device belongs to another stream. */

@@ -54,6 +54,7 @@ struct display_names {
     ARRAY(struct device_attributes) devices; /* numbered like the ids */
     uint64_t recent[256];                    /* see display_names_is_due() */
     uint32_t class_changes;                  /* counts them */
+    uint32_t unit_changes;                   /* likewise */
     uint32_t applied_class_changes;          /* to the `series` settings */
     bool has_changed;
     bool is_saving;
@@ -113,6 +114,9 @@ struct qres_cell display_names_field_unit(const struct display_names *names,
 /* The class of a device, if no tag has it; or empty. `names` may be NULL. */
 struct qres_cell display_names_class(const struct display_names *names,
                                      const char *stream, struct qres_cell key);
+/* Whether a row of this run has shown that it no longer has its class. */
+bool display_names_lost_class(const struct display_names *names,
+                              const char *stream, struct qres_cell key);
 /* The key of the only device with a name in a stream; otherwise empty. */
 struct qres_cell display_names_sole_key(const struct display_names *names,
                                         const char *stream);

@@ -102,6 +102,7 @@ struct entity_track {
     uint32_t moved_s;
     uint32_t move_count;          /* without a long pause */
     char unit[DISPLAY_UNIT_SIZE]; /* if its rows have that as a field */
+    uint32_t unit_changes;        /* of all names, when `unit` was read */
     /* Before the changes that the rules have yet to follow; or NULL. */
     const struct behaviour_table *origin;
     char origin_unit[DISPLAY_UNIT_SIZE];

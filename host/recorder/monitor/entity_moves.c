@@ -41,7 +41,9 @@ struct entity_place *entity_place_claim(struct behaviour_table *table,
 /* NULL without memory, or beyond the budget. */
 static struct entity_track *claim_track(struct behaviour_table *table,
                                         uint32_t device) {
-    struct entity_place *place = entity_place_claim(table, device);
+    struct entity_place *place = device < table->places.count
+                                     ? &table->places.items[device]
+                                     : entity_place_claim(table, device);
     struct behaviour_set *set = table->set;
 
     if (place == NULL || set == NULL) {
@@ -89,6 +91,7 @@ static void note_sent_unit(struct entity_track *entity,
     struct qres_cell unit = display_names_attribute(
         names, entity->table->stream, key, ATTRIBUTE_UNIT);
 
+    entity->unit_changes = names->unit_changes;
     if (unit.size == 0 || unit.size >= sizeof entity->unit ||
         qres_cell_is(unit, entity->unit)) {
         return;
@@ -124,6 +127,7 @@ void entity_note_row(struct behaviour_table *table, uint32_t device,
     struct entity_track *entity = claim_track(table, device);
     struct qres_cell key = check->row->key;
     uint32_t ended_s = entity_ended_s(table, device);
+    bool has_moved;
 
     if (entity == NULL || ended_s == ENTITY_APART ||
         time_ns < SERIES_SECOND_NS) {
@@ -132,7 +136,8 @@ void entity_note_row(struct behaviour_table *table, uint32_t device,
     if (entity->time_ns > now_ns) { /* the clock was set back */
         entity->time_ns = time_ns;
     }
-    if (entity->table != NULL && entity->table != table) {
+    has_moved = entity->table != table;
+    if (has_moved && entity->table != NULL) {
         if (table->is_deriving || time_ns < entity->time_ns) {
             set_end(table, key,
                     table->is_deriving
@@ -147,7 +152,9 @@ void entity_note_row(struct behaviour_table *table, uint32_t device,
     }
     entity->table = table;
     entity->time_ns = time_ns > entity->time_ns ? time_ns : entity->time_ns;
-    if (check->hook != NULL) {
+    if (check->hook != NULL &&
+        (has_moved ||
+         entity->unit_changes != check->hook->names.unit_changes)) {
         note_sent_unit(entity, &check->hook->names, key);
     }
 }

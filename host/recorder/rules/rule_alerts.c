@@ -318,7 +318,10 @@ void rule_series_list(struct rule_set *set, const struct rule_series *series) {
 static void describe_end(const struct rule_set *set,
                          const struct rule_series *series, bool is_late,
                          char text[ALERT_TEXT_SIZE]) {
+    const struct rule_subject subject = rule_state_subject(&set->state, series);
     char number[RULE_VALUE_SIZE];
+    struct display_name name;
+    const char *word;
 
     rule_text_append(is_late ? LATE_WORDS : "", text, ALERT_TEXT_SIZE);
     if (series->rule != NULL &&
@@ -326,8 +329,13 @@ static void describe_end(const struct rule_set *set,
         rule_text_append(RULE_WORST_WORDS, text, ALERT_TEXT_SIZE);
         rule_text_append(rule_number_text(series->worst, number), text,
                          ALERT_TEXT_SIZE);
-        rule_text_append(rule_series_words(set, series).unit, text,
-                         ALERT_TEXT_SIZE);
+        display_name_find(&set->hook->names, subject.stream, subject.series,
+                          &name);
+        /* The number stays, because the API and later reviews read it here. */
+        word = display_name_state(&name, number);
+        rule_text_append(word != NULL ? STATE_PATH(" (%s)", word)
+                                      : rule_series_words(set, series).unit,
+                         text, ALERT_TEXT_SIZE);
     }
 }
 

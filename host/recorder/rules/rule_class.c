@@ -203,7 +203,8 @@ static bool has_lost_class(const struct rule_set *set,
     const struct qres_cell device_class =
         display_names_class(set->names, subject.stream, key);
 
-    return device_class.size != 0 &&
+    return (device_class.size != 0 ||
+            display_names_lost_class(set->names, subject.stream, key)) &&
            !selects_class(series->rule->setting, key, device_class);
 }
 

@@ -85,6 +85,7 @@ static void report_change(struct rule_set *set, struct rule_series *series,
         checks_series(set, series->rule, entity->table->stream, old.series);
     struct display_name before;
     struct display_name after;
+    char stream[STREAM_NAME_SIZE];
 
     display_name_find(&set->hook->names, old.stream, old.series, &before);
     display_name_find(&set->hook->names, entity->table->stream, old.series,
@@ -99,6 +100,7 @@ static void report_change(struct rule_set *set, struct rule_series *series,
         return;
     }
     review.rule->has_unit_alert = true;
+    stream_name_list(set->directory, entity->table->stream, stream);
     rule_watch_raise(
         set->hook, review.rule,
         STATE_PATH(CAUSE_PREFIX "%0*x %s %s", review.rule->setting->name,
@@ -109,7 +111,7 @@ static void report_change(struct rule_set *set, struct rule_series *series,
             after.name, old_unit[0] != '\0' ? old_unit : "no unit",
             after.unit[0] != '\0' ? after.unit : "no unit",
             follows ? "convert the threshold" : "add a rule for the stream",
-            follows ? setting->limit_text : entity->table->stream));
+            follows ? setting->limit_text : stream));
 }
 
 /* Returns whether the series was retired. */
