@@ -206,6 +206,15 @@ def another_unit_system_is_no_flood(node):
     node.wait_for(lambda: sum(len(each["alerts"]) for each in hook.posts) == 200)
     assert len(hook.posts) <= 6, [each["title"] for each in hook.posts]
     assert any("for the stream °F," in each["message"] for each in hook.posts)
+    for unit in "W", "kW":
+        post(server, b"".join(row(f"sensor.p{i}", "value=60", unit)
+                              for i in range(900)))
+
+    def count():
+        return len(server.ask("GET", "/api/v1/alerts?active=yes").json()["alerts"])
+
+    node.wait_for(lambda: count() >= 1000)
+    expect(count(), 1000)
 
 
 def a_measurement_is_found_under_both_forms(node):

@@ -11,12 +11,13 @@
 
 #define CAUSE_PREFIX "rule:%s:" RULE_UNIT_WORD
 #define HASH_DIGITS  8
+#define REPORTED_MAX 1000 /* so that other alerts still find room */
 
 /* The alerts of one rule. */
 struct unit_review {
     struct rule_set *set;
     struct rule *rule;
-    const struct entity_track *sought;
+    struct name_table *reported; /* see add_reported() */
     bool is_found;
 };
 
@@ -65,22 +66,32 @@ static bool checks_series(struct rule_set *set, const struct rule *rule,
 
 /* ---- raising ------------------------------------------------------------ */
 
-static void find_entity_alert(void *context, struct alert *alert) {
+/* Returns whether the pair of rule and entity is new, and within the limit. */
+static bool add_reported(struct name_table *reported, const struct rule *rule,
+                         const struct entity_track *entity) {
+    const void *pair[] = {rule, entity};
+    const struct qres_cell id = {(const uint8_t *)pair, sizeof pair};
+
+    return reported->count < REPORTED_MAX &&
+           name_table_find(reported, id) == NAME_NONE &&
+           name_table_add(reported, id) != NAME_NONE;
+}
+
+static void note_reported(void *context, struct alert *alert) {
     struct unit_review *review = context;
 
-    review->is_found |=
-        parse_cause(review, alert).view.entity == review->sought;
+    (void)add_reported(review->reported, review->rule,
+                       parse_cause(review, alert).view.entity);
 }
 
 /* `old_unit` is NULL if the series has ended, and so still has that unit. */
 static void report_change(struct rule_set *set, struct rule_series *series,
                           const struct entity_track *entity,
-                          const char *old_unit) {
+                          const char *old_unit, struct name_table *reported) {
     const struct rule_subject old = rule_state_subject(&set->state, series);
     const struct rule_setting *setting = series->rule->setting;
-    struct unit_review review = {
-        set, series->rule->first != NULL ? series->rule->first : series->rule,
-        entity, false};
+    struct rule *rule =
+        series->rule->first != NULL ? series->rule->first : series->rule;
     bool follows =
         checks_series(set, series->rule, entity->table->stream, old.series);
     struct display_name before;
@@ -91,20 +102,19 @@ static void report_change(struct rule_set *set, struct rule_series *series,
     display_name_find(&set->hook->names, entity->table->stream, old.series,
                       &after);
     old_unit = old_unit != NULL ? old_unit : before.unit;
-    visit_alerts(&review, find_entity_alert);
     /* A value keeps its scale when it gains or loses a unit. */
-    if (review.is_found ||
-        (follows && (setting->is_no_data || !value_is_number(&setting->limit) ||
+    if ((follows && (setting->is_no_data || !value_is_number(&setting->limit) ||
                      old_unit[0] == '\0' || after.unit[0] == '\0' ||
-                     strcmp(old_unit, after.unit) == 0))) {
+                     strcmp(old_unit, after.unit) == 0)) ||
+        !add_reported(reported, rule, entity)) {
         return;
     }
-    review.rule->has_unit_alert = true;
+    rule->has_unit_alert = true;
     stream_name_list(set->directory, entity->table->stream, stream);
     rule_watch_raise(
-        set->hook, review.rule,
-        STATE_PATH(CAUSE_PREFIX "%0*x %s %s", review.rule->setting->name,
-                   HASH_DIGITS, hash_unit(old_unit), old.stream, old.series),
+        set->hook, rule,
+        STATE_PATH(CAUSE_PREFIX "%0*x %s %s", rule->setting->name, HASH_DIGITS,
+                   hash_unit(old_unit), old.stream, old.series),
         follows ? "compares another unit" : "has lost a series",
         STATE_PATH(
             "%.80s has changed from %s to %s; %s %s, or restore the unit",
@@ -115,7 +125,8 @@ static void report_change(struct rule_set *set, struct rule_series *series,
 }
 
 /* Returns whether the series was retired. */
-static bool follow_series(struct rule_set *set, struct rule_series *series) {
+static bool follow_series(struct rule_set *set, struct rule_series *series,
+                          struct name_table *reported) {
     const struct rule_subject subject = rule_state_subject(&set->state, series);
     const struct entity_view view =
         entity_find(set->hook->behaviours, subject.stream, subject.series);
@@ -132,7 +143,7 @@ static bool follow_series(struct rule_set *set, struct rule_series *series) {
             strcmp(entity->origin_unit, entity->unit) != 0 &&
             (strncmp(subject.series, "value{", strlen("value{")) == 0 ||
              strncmp(subject.series, "state{", strlen("state{")) == 0)) {
-            report_change(set, series, entity, entity->origin_unit);
+            report_change(set, series, entity, entity->origin_unit, reported);
         }
         return false;
     }
@@ -141,7 +152,7 @@ static bool follow_series(struct rule_set *set, struct rule_series *series) {
         return false;
     }
     if (was_live && entity != NULL && entity->table != NULL) {
-        report_change(set, series, entity, NULL);
+        report_change(set, series, entity, NULL, reported);
     }
     rule_series_retire(set, series, "the entity has changed its unit");
     return true;
@@ -149,6 +160,7 @@ static bool follow_series(struct rule_set *set, struct rule_series *series) {
 
 bool rule_units_follow(struct rule_set *set) {
     struct behaviour_set *all = set->hook->behaviours;
+    struct name_table reported = {0};
     bool has_retired = false;
 
     if (all == NULL || set->move_count == all->move_count ||
@@ -156,11 +168,21 @@ bool rule_units_follow(struct rule_set *set) {
         return false;
     }
     set->move_count = all->move_count;
-    for (size_t i = 0; i < set->state.series.count; i++) {
-        if (set->state.series.items[i].rule != NULL) {
-            has_retired |= follow_series(set, &set->state.series.items[i]);
+    for (size_t i = 0; i < set->rules.count; i++) {
+        struct unit_review review = {set, &set->rules.items[i], &reported,
+                                     false};
+
+        if (review.rule->has_unit_alert) {
+            visit_alerts(&review, note_reported);
         }
     }
+    for (size_t i = 0; i < set->state.series.count; i++) {
+        if (set->state.series.items[i].rule != NULL) {
+            has_retired |=
+                follow_series(set, &set->state.series.items[i], &reported);
+        }
+    }
+    name_table_free(&reported);
     for (size_t i = 0; i < all->entities.count; i++) {
         all->entities.items[i].origin = NULL;
     }
