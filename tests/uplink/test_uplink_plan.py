@@ -259,6 +259,7 @@ def thin_margins_are_reported_when_quiet(_):
     assert "can lower the payload" in warning("--columns 1,2,5,12 --split no")
     assert warning("--columns 1,2,5,12 --split no --region eu868") == ""
     assert warning("--columns 1,2,5,12") == ""
+    assert "falls behind" in warning(f"{WEATHER} --period 1m --region eu868")
 
 
 def the_region_decides_and_options_override(_):
@@ -289,7 +290,7 @@ def send_keeps_the_stated_silence(_):
     done = uplink(
         "plan", "-q --loss 0 --region eu868 --period 1s --columns 1 --json", JENA
     )
-    assert done.stderr == ""
+    assert done.stderr.count("warning") == 1 and "falls behind" in done.stderr
     schema = re.sub(r":silence:\S+", ":silence:1m", json.loads(done.stdout)["schema"])
     assert (
         "check --region" in uplink("plan", "-q --loss 0 --schema", schema, JENA).stderr

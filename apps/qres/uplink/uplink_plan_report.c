@@ -570,11 +570,26 @@ static void warn_of_margin(const struct plan_report *report) {
             : "update the firmware, and plan without --release");
 }
 
+/* Only for a named region with this limit, and packets that exist at SF12. */
+static void warn_of_duty_cycle(const struct planner_plan *plan) {
+    double share = planner_plan_outcome(plan)->slow_duty_cycle;
+
+    if (plan->firmware.rates == PLANNER_RATE_SF12 &&
+        plan->firmware.payload <= PLANNER_SF12_PAYLOAD &&
+        share > PLANNER_DUTY_CYCLE) {
+        say("warning: at SF12, the busiest hour needs a duty cycle of %.2g %%; "
+            "at 1 %%, the sensor falls behind and may drop rows; use a longer "
+            "period, a larger --step or --payload, or less --parity",
+            100 * share);
+    }
+}
+
 void plan_report_warn(const struct plan_report *report) {
     const struct planner_plan *plan = report->plan;
 
     (void)fflush(stdout);
     warn_of_margin(report);
+    warn_of_duty_cycle(plan);
     uplink_say_silence(&plan->schema, built_firmware(plan));
     if (report->request->schema == NULL && report->request->states_silence &&
         plan->schema.silence_ns == 0) {

@@ -106,6 +106,8 @@ static int evaluate(const struct evaluation *evaluation,
             .wrong_rows = independent.wrong_rows + bursts.wrong_rows,
             .ring_needed = replay.ring_needed,
             .longest_silence = replay.longest_silence,
+            .slow_duty_cycle =
+                planner_replay_peak_duty(&replay, PLANNER_SPREADING_MAX),
             .peak_duty_cycle =
                 planner_replay_peak_duty(&replay, request->spreading_factor)};
     }

@@ -240,6 +240,7 @@ struct planner_outcome {
     unsigned ring_needed;
     size_t longest_silence; /* between frames, in periods */
     double peak_duty_cycle; /* the share of airtime in the busiest hour */
+    double slow_duty_cycle; /* the same at SF12 */
 };
 
 struct planner_plan {
