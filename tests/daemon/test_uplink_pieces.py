@@ -104,6 +104,13 @@ def pieces_wait_for_their_schema(site):
     expect(site.query("x")[1:], table(range(-100, 0)))
 
 
+def a_sender_of_pieces_replaces_an_idle_device_at_the_limit(site):
+    site.start("--post", "x", "--uplinks", "x", "--schema", SCHEMA,
+               "--max-devices", "x=1")
+    deliver(site, [Frame("idle", b"\0\1foreign", NOON - 3600), *sample(range(-9, 0))])
+    expect(site.query("x")[1:], table(range(-9, 0)))
+
+
 def dropped_rows_are_counted_and_notified_once(site):
     sender = SplittingSender(SCHEMA, 0, ring=64)
     packets = sample(range(-70_000, 0), sender, lambda minute: -69_998 < minute < -9)
@@ -146,6 +153,7 @@ CASES = [
     a_restart_between_two_pieces_loses_no_row,
     the_longest_rows_arrive_in_the_smallest_packets,
     pieces_wait_for_their_schema,
+    a_sender_of_pieces_replaces_an_idle_device_at_the_limit,
     dropped_rows_are_counted_and_notified_once,
     firmware_that_cannot_split_is_reported,
 ]

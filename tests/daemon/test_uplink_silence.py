@@ -20,8 +20,14 @@ import uplink
 RULE = ("--rule", "warm: x:t > 30")
 
 
+def add_packet(field, device, minute, packet):
+    time = datetime.fromtimestamp(NOON + 60 * minute, UTC)
+    line = f"{time:%FT%TZ} {uplink.wrap_line(device, packet).strip()}"
+    field.frames = sorted([*field.frames, line], key=lambda each: each[:20])
+
+
 def add_sensor(field, device, schema, count, pause=0, wait=60, first=0,
-               has_bounds=True):
+               has_bounds=True, warm=()):
     """A calm sensor, whose radio is busy for `pause` periods after each packet.
 
     Returns the minute of its last packet.
@@ -29,7 +35,7 @@ def add_sensor(field, device, schema, count, pause=0, wait=60, first=0,
     sender = uplink.Sender(schema, wait)
     free = 0
     for i in range(count):
-        sender.add([2150 + i % 3, 4800])
+        sender.add([3500 if i in warm else 2150 + i % 3, 4800])
         while i >= free:
             if has_bounds and sender.data_frames < 4:
                 sender.hurry()
@@ -39,9 +45,7 @@ def add_sensor(field, device, schema, count, pause=0, wait=60, first=0,
             if not is_due or not (frame := sender.poll(51)):
                 break
             minute, free = (first + i + 1) * field.period, i + pause
-            time = datetime.fromtimestamp(NOON + 60 * minute, UTC)
-            line = f"{time:%FT%TZ} {uplink.wrap_line(device, frame).strip()}"
-            field.frames = sorted([*field.frames, line], key=lambda each: each[:20])
+            add_packet(field, device, minute, frame)
     return minute
 
 
@@ -115,8 +119,38 @@ def a_wrong_silence_is_reported_and_replaced(field):
     listen(field, schema)
     field.until(130)
     assert "60 min between frames, but its schema states 10 min" in field.log
-    (field.directory.parent / "events").unlink()
+    events = field.directory.parent / "events"
+    assert events.read_text().count("device barn: its frames are further apart") == 1
+    events.unlink()
+    field.stop()
+    listen(field, schema)
     expect_death(field, last, 60)
+    add_sensor(field, "barn", schema, 60, wait=9, first=last + 180)
+    field.until(last + 240)
+    assert "no device has exceeded the :silence" in events.read_text()
+
+
+def a_rule_waits_for_the_next_batch_of_a_sender_without_bounds(field):
+    """The last row of a batch is warm, and the next one is not."""
+    schema = "60s:silence:1h t/100 h"
+    last = add_sensor(field, "barn", schema, 200, wait=19, has_bounds=False, warm=[99])
+    field.start(*HOOK, "--post", "x", "--uplinks", "x", "--notify", "rules",
+                "--rule", "warm: x:t > 30 for 5m", "--schema", schema)
+    field.expect(last + 130)
+    field.expect(last + 150, "no readings")
+
+
+def an_overloaded_sender_is_alive_until_its_frames_stop(field):
+    """Its rows are hours old, and those that it drops are not lost on the link."""
+    schema = "60s:split:silence:12m t/100 h"
+    sender, rng = uplink.SplittingSender(schema, 0), random.Random(1)
+    for minute in range(1, 797):
+        sender.add([2150 + rng.randrange(60), 4800 + rng.randrange(60)])
+        if minute % 4 == 0:
+            add_packet(field, "barn", minute, sender.poll(8))
+    listen(field, schema)
+    field.expect(796, "rows are dropped")
+    expect_death(field, 796, 12)
 
 
 CASES = (
@@ -126,6 +160,8 @@ CASES = (
     frames_that_are_held_after_a_reboot_are_signs_of_life,
     a_lossy_link_gets_more_time,
     a_wrong_silence_is_reported_and_replaced,
+    a_rule_waits_for_the_next_batch_of_a_sender_without_bounds,
+    an_overloaded_sender_is_alive_until_its_frames_stop,
 )
 
 if __name__ == "__main__":

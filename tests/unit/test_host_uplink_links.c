@@ -41,6 +41,7 @@ struct link_case {
     uint32_t bound;    /* of a value that is busy and calm in turn; 0: none */
     bool polls_late;   /* with `splits`: also between two samples */
     bool splits;       /* the schema has `:split`, and some values are huge */
+    bool only_silence; /* with `splits`: the schema has `:silence` instead */
     double duty;       /* with `splits`: percent of the time at SF12; 0: all */
     unsigned jam; /* with `splits`: mean rows between outages of the radio */
 
@@ -115,6 +116,8 @@ static const struct link_case cases[] = {
     {"split, changing payload, late polls", .splits = true, .group = 3,
      .wait = 15, .duty = 1, .jam = 500, .polls_late = true, .may_doubt = true,
      .error_max = 1.1},
+    {"silence, late polls", .splits = true, .only_silence = true, .group = 1,
+     .room = 20, .wait = 3, .duty = 1, .polls_late = true, .error_max = 1.1},
     {"split, jammed, slow clock", .splits = true, .group = 2, .wait = 3,
      .jam = 300, .clock = 0.03, .may_doubt = true, .error_max = 1.1},
     {"split, jammed, reboots", .splits = true, .group = 3, .wait = 7, .duty = 2,
@@ -130,7 +133,7 @@ static const struct link_case cases[] = {
      .error_max = 1.1},
     {"split, bursts, reboots", .splits = true, .group = 3, .wait = 7, .duty = 2,
      .jam = 500, .reboot = 300, .loss = 30, .burst = 4, .repeats = 10,
-     .reorder = 10, .unused_max = 5, .error_max = 2}};
+     .reorder = 10, .unused_max = 5, .may_doubt = true, .error_max = 1.1}};
 
 struct sent_frame {
     int64_t delivery_ns; /* decides the order */
@@ -534,7 +537,7 @@ static void check_drops(uint64_t seed,
                         const struct uplink_device_stats *stats) {
     uint64_t stored = stats->received_rows + stats->repaired_rows;
 
-    if (!run.link->splits) {
+    if (!run.link->splits || run.link->only_silence) {
         return;
     }
     assert_false(stats->cannot_split);
@@ -563,8 +566,10 @@ static void test_link(void **state) {
 
     (void)snprintf(run.schema, sizeof run.schema,
                    link->group != 0 ? "60s+%u" : "60s", link->group);
-    (void)snprintf(strchr(run.schema, '\0'), 40, "%s i=0,34,2,1024 v=0,52,38",
-                   link->splits ? ":split" : "");
+    (void)snprintf(strchr(run.schema, '\0'), 48, "%s i=0,34,2,1024 v=0,52,38",
+                   link->only_silence ? ":silence:1h"
+                   : link->splits     ? ":split"
+                                      : "");
     assert_int_equal(uplink_schema_parse(run.schema, &run.parsed, &fault), 0);
     for (uint64_t seed = 1; seed <= count; seed++) {
         struct uplink_device_stats stats;

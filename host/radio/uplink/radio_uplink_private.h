@@ -75,7 +75,8 @@ enum uplink_flag {
     UPLINK_UNSTAMPED = 1024, /* its arrival is the time at which it was read */
     UPLINK_MISDATED = 2048,  /* its arrival replaces an impossible date */
     UPLINK_CLOCKED = 4096,   /* its clock column gives the times of its rows */
-    UPLINK_COUNTED = 8192    /* its `dropped` is exact, not a lower bound */
+    UPLINK_COUNTED = 8192,   /* its `dropped` is exact, not a lower bound */
+    UPLINK_JOINED = 16384    /* from pieces */
 };
 
 /* When the rows of a boot were sampled. */
@@ -144,7 +145,6 @@ struct uplink_device {
     uint8_t announced_check;  /* of a schema frame, up to the next data frame */
     bool lacks_clock; /* the newest rows have none, unlike their schema */
     bool was_reported_unverified; /* not saved, so each run reports it */
-    bool was_reported_slow;       /* likewise */
     bool was_reported_dropping;   /* likewise */
     bool has_legacy_frames;       /* since the last flush */
     uint8_t doubts;               /* frames to be placed under stricter rules */
@@ -260,6 +260,8 @@ void uplink_forget(const struct uplink_receiver *receiver,
 /* Joins the pieces of a split frame. Spec: spec/uplink.md 2.2. */
 
 bool uplink_is_piece(struct qres_cell packet);
+/* The check byte of the frame that a packet begins as a first piece; or 0. */
+uint8_t uplink_piece_check(struct qres_cell packet);
 /*
  * Takes a piece. Sets `frame` to the one that it completes, which the caller
  * owns, or to NULL. Returns 0 or QRES_E_MEMORY.

@@ -104,8 +104,7 @@ void uplink_notice_silence(const struct uplink_receiver *receiver,
 
     report(receiver, device, NULL,
            "is silent for %s between frames, but its schema states %s, so it "
-           "may be reported offline by mistake; shorten the firmware's wait, "
-           "or correct :silence in the schema",
+           "may be reported offline by mistake; " UPLINK_SILENCE_REMEDY,
            format_duration(
                (double)uplink_exceeded_silence(boot) * boot->period_ns, found),
            format_duration((double)boot->schema->silence_ns, stated));

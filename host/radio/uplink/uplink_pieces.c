@@ -29,6 +29,16 @@ bool uplink_is_piece(struct qres_cell packet) {
            !uplink_is_schema_frame(packet, &hash);
 }
 
+uint8_t uplink_piece_check(struct qres_cell packet) {
+    size_t at = HEADER_SIZE + CHECKSUM_SIZE;
+
+    if (!uplink_is_piece(packet) || (packet.text[1] & FIRST) == 0) {
+        return 0;
+    }
+    at += at < packet.size && packet.text[at] == 0 ? REPORT_SIZE : 0;
+    return at < packet.size ? packet.text[at] : 0;
+}
+
 /* Keeps the list sorted by position, which is in `row`. */
 static int keep_piece(struct uplink_device *device, struct uplink_entry *piece,
                       size_t *index) {
@@ -119,7 +129,7 @@ int uplink_join_piece(struct uplink_device *device, struct uplink_entry *piece,
     if (*frame == NULL) {
         return QRES_E_MEMORY;
     }
-    (*frame)->flags = pieces->items[first]->flags;
+    (*frame)->flags = pieces->items[first]->flags | UPLINK_JOINED;
     if (start != CHECKSUM_SIZE) {
         (*frame)->flags |= UPLINK_COUNTED;
         (*frame)->dropped = qres_load32(message + CHECKSUM_SIZE + 1);

@@ -297,11 +297,21 @@ static struct qres_cell resolve_name(const struct uplink_receiver *receiver,
                : frame->device;
 }
 
+/* A sensor may send nothing but pieces, so the first of a frame counts too. */
+static bool is_valid(struct uplink_receiver *receiver,
+                     struct qres_cell packet) {
+    const struct uplink_schema *schema = receiver->schemas[packet.text[0]];
+
+    if (schema != NULL) {
+        return uplink_decode(schema, packet, &receiver->rows) == QRES_OK;
+    }
+    schema = receiver->schemas[uplink_piece_check(packet)];
+    return schema != NULL && schema->splits;
+}
+
 /* A valid frame may replace a device that has never sent a row. */
 static bool make_room(struct uplink_receiver *receiver,
                       const struct uplink_frame *frame) {
-    const struct uplink_schema *schema =
-        receiver->schemas[frame->bytes.text[0]];
     struct uplink_device *idle = NULL;
 
     if (receiver->devices.count < receiver->device_max) {
@@ -316,8 +326,7 @@ static bool make_room(struct uplink_receiver *receiver,
             idle = device;
         }
     }
-    if (idle == NULL || schema == NULL ||
-        uplink_decode(schema, frame->bytes, &receiver->rows) != QRES_OK) {
+    if (idle == NULL || !is_valid(receiver, frame->bytes)) {
         return false;
     }
     receiver->waiting_count -= waiting_count(idle);
@@ -604,7 +613,8 @@ static int release_frames(struct uplink_receiver *receiver,
         /* Release 0.4 let all schema frames wait. */
         if (is_piece(receiver, entry) || is_known_hash(receiver, entry) ||
             (receiver->schemas[check] != NULL && is_changed[check])) {
-            entry->flags &= UPLINK_UNSTAMPED | UPLINK_MISDATED | UPLINK_COUNTED;
+            entry->flags &= UPLINK_UNSTAMPED | UPLINK_MISDATED |
+                            UPLINK_COUNTED | UPLINK_JOINED;
             entry->flags |= UPLINK_RELEASED;
             result = accept_packet(receiver, device, entry);
         } else {

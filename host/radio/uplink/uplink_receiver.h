@@ -81,6 +81,8 @@ struct uplink_doubt {
 #define UPLINK_DROPPING_REMEDY                                                 \
     "sample less often, use coarser steps or a higher data rate, or raise "    \
     "QRES_UPLINK_RING"
+#define UPLINK_SILENCE_REMEDY                                                  \
+    "shorten the firmware's wait, or correct :silence in the schema"
 #define UPLINK_UNSPLIT_REMEDY                                                  \
     "update qres_uplink.h, and #define QRES_UPLINK_SPLIT 1 before including "  \
     "it"
@@ -108,6 +110,7 @@ struct uplink_device_stats {
     uint64_t lost_rows;     /* known gaps; falls when one is filled */
     uint64_t dropped_rows;  /* by the sender; these are not lost rows */
     int64_t last_drop_ns;   /* arrival of the latest report of further ones */
+    int64_t last_slow_ns;   /* this boot last contradicted `:silence`; or 0 */
     uint64_t boots;
     size_t piece_count;    /* of incomplete frames, among the latest pieces */
     size_t waiting_frames; /* for their schema */
@@ -178,12 +181,16 @@ bool uplink_receiver_is_overdue(struct uplink_receiver *receiver, size_t index,
 size_t uplink_receiver_device_count(const struct uplink_receiver *receiver);
 struct uplink_device_stats
 uplink_receiver_stats(const struct uplink_receiver *receiver, size_t index);
-/*
- * How long a working device may be silent; 0 if only its cadence tells.
- * `has_bounds`: a longer silence is an outage, whatever the cadence is.
- */
-uint32_t uplink_receiver_quiet_s(const struct uplink_receiver *receiver,
-                                 size_t index, bool *has_bounds);
+
+/* With either flag, a longer silence is an outage, whatever the cadence is. */
+struct uplink_quiet {
+    uint32_t seconds; /* for which a working device may be silent; 0: unknown */
+    bool has_bounds;  /* it sends changes at once */
+    bool is_stated;   /* its schema has `:silence` */
+};
+
+struct uplink_quiet
+uplink_receiver_quiet(const struct uplink_receiver *receiver, size_t index);
 
 /*
  * Appends the whole state, with the configuration. Call it after a flush.

@@ -46,18 +46,37 @@ int64_t uplink_exceeded_silence(const struct uplink_boot *boot) {
     return (double)second > stated + 1 ? second : 0;
 }
 
+/* A report of dropped rows explains the gaps before it, the latest first. */
+static double measure_loss(const struct uplink_list *placed) {
+    uint64_t dropped = 0; /* rows that no later gap accounts for */
+    double losses = 0;
+    size_t count = placed->count;
+    uint32_t latest = placed->items[count - 1]->dropped;
+
+    /* While a sender keeps dropping rows, its next report is still to come. */
+    while (latest > placed->items[0]->dropped && count > 1 &&
+           !uplink_has(placed->items[count - 1], UPLINK_COUNTED)) {
+        count--;
+    }
+    for (size_t i = count; i-- != 0;) {
+        const struct uplink_entry *entry = placed->items[i];
+        const struct uplink_entry *before = placed->items[i - (i != 0)];
+        bool is_first = i == 0 || before->boot != entry->boot;
+        uint32_t known = is_first ? 0 : before->dropped;
+
+        dropped += entry->dropped > known ? entry->dropped - known : 0;
+        losses += entry->gap > dropped || uplink_has(entry, UPLINK_REPAIRED);
+        dropped = is_first || entry->gap > dropped ? 0 : dropped - entry->gap;
+    }
+    return losses / (double)count;
+}
+
 /* How many frames in succession this link loses too often for an alert. */
 static unsigned count_lost_run(const struct uplink_list *placed,
                                double silence_ns) {
-    double gaps = 0;
-    double loss;
+    double loss = measure_loss(placed);
     unsigned run = 1;
 
-    for (size_t i = 0; i < placed->count; i++) {
-        gaps += placed->items[i]->gap != 0 ||
-                uplink_has(placed->items[i], UPLINK_REPAIRED);
-    }
-    loss = gaps / (double)placed->count;
     while (run < LOST_RUN_MAX &&
            pow(loss, run + 1) > silence_ns / FALSE_ALERT_NS) {
         run++;
@@ -65,9 +84,8 @@ static unsigned count_lost_run(const struct uplink_list *placed,
     return run;
 }
 
-/* From the newest stored row to the last sign of life, which may be parity. */
-static double measure_lag_ns(const struct uplink_device *device,
-                             double period_ns) {
+/* From the newest stored frame to the last sign of life, such as parity. */
+static double measure_lag_ns(const struct uplink_device *device) {
     const struct uplink_entry *stored = NULL;
     int64_t heard_ns = 0;
 
@@ -80,9 +98,7 @@ static double measure_lag_ns(const struct uplink_device *device,
                 each->arrival_ns > heard_ns ? each->arrival_ns : heard_ns;
         }
     }
-    return stored == NULL ? 0
-                          : (double)(heard_ns - stored->arrival_ns) +
-                                stored->age * period_ns;
+    return stored != NULL ? (double)(heard_ns - stored->arrival_ns) : 0;
 }
 
 static double find_stated_quiet_ns(const struct uplink_device *device,
@@ -94,15 +110,19 @@ static double find_stated_quiet_ns(const struct uplink_device *device,
 
     return fmax(STATED_QUIET_S * 1e9,
                 (lost + 1 + MARGIN_SILENCES) * silence_ns +
-                    fmin(measure_lag_ns(device, boot->period_ns),
-                         HELD_SILENCES * silence_ns));
+                    fmin(measure_lag_ns(device), HELD_SILENCES * silence_ns));
 }
 
 /* ---- evidence of bounds ------------------------------------------------- */
 
+/* A row that exceeds a packet is sent at once, with or without bounds. */
+static bool is_prompt(const struct uplink_entry *entry) {
+    return entry->age == 0 && !uplink_has(entry, UPLINK_JOINED);
+}
+
 /* With bounds, a boot begins with single rows, until its values are calm. */
 static bool is_starting(const struct uplink_entry *entry) {
-    return entry->count == 1 && entry->age == 0 && entry->number_bits == 32 &&
+    return entry->count == 1 && is_prompt(entry) && entry->number_bits == 32 &&
            entry->number != 0 && entry->number < SILENT_ROWS_MAX;
 }
 
@@ -125,8 +145,6 @@ bool uplink_shows_bounds(const struct uplink_boot *boot,
     size_t batches = 0;
 
     if (uplink_has(tail, UPLINK_BOUNDED) ||
-        (entry->age == 0 &&
-         2 * entry->count < count_stated_rows(boot->schema)) ||
         (is_starting(tail) && longest == 1 && entry->count > 1)) {
         return true;
     }
@@ -136,8 +154,13 @@ bool uplink_shows_bounds(const struct uplink_boot *boot,
             i != boot->count ? boot->entries[i] : entry;
         const struct uplink_entry *before = boot->entries[i - (i != 0)];
 
+        /* A wait would give the longest frame, or one of nearly its length. */
+        if (is_prompt(each) &&
+            2 * each->count < fmin(longest, count_stated_rows(boot->schema))) {
+            return true;
+        }
         /* Equal lengths may be the wait, and the longest frame a backlog. */
-        hurried += each->age == 0 && each->count < longest &&
+        hurried += is_prompt(each) && each->count < longest &&
                    (each->count == 1 || each->count != before->count);
         batches += each->count > 1;
     }
@@ -159,34 +182,32 @@ static bool may_fall_silent(const struct uplink_entry *entry) {
            (is_starting(entry) && entry->number < SETTLING_ROWS);
 }
 
-uint32_t uplink_receiver_quiet_s(const struct uplink_receiver *receiver,
-                                 size_t index, bool *has_bounds) {
-    const struct uplink_list *placed =
-        &receiver->devices.items[index]->lists[UPLINK_PLACED];
+struct uplink_quiet
+uplink_receiver_quiet(const struct uplink_receiver *receiver, size_t index) {
+    const struct uplink_device *device = receiver->devices.items[index];
+    const struct uplink_list *placed = &device->lists[UPLINK_PLACED];
+    struct uplink_quiet quiet = {0};
     struct uplink_boot boot;
-    double rows = 0;
+    double quiet_ns = 0;
 
-    *has_bounds = false;
     if (placed->count == 0) {
-        return 0;
+        return quiet;
     }
     boot = uplink_boot_at(receiver, placed, placed->count - 1);
-    if (count_stated_rows(boot.schema) != 0) {
-        *has_bounds = true;
-        return (uint32_t)fmin(
-            ceil(find_stated_quiet_ns(receiver->devices.items[index], &boot) /
-                 1e9),
-            INT32_MAX);
-    }
+    quiet.is_stated = count_stated_rows(boot.schema) != 0;
     /* The first frame of a boot is no evidence, so the last boot counts. */
-    *has_bounds = may_fall_silent(uplink_boot_tail(&boot)) ||
-                  (boot.count == 1 && placed->count > 1 &&
-                   may_fall_silent(placed->items[placed->count - 2]));
-    if (*has_bounds) {
-        rows = SILENT_ROWS_MAX * (1 + UPLINK_CLOCK_ERROR) +
-               LOST_FRAMES_MAX * find_longest_frame(&boot);
+    quiet.has_bounds = may_fall_silent(uplink_boot_tail(&boot)) ||
+                       (boot.count == 1 && placed->count > 1 &&
+                        may_fall_silent(placed->items[placed->count - 2]));
+    if (quiet.is_stated) {
+        quiet_ns = find_stated_quiet_ns(device, &boot);
+    } else if (quiet.has_bounds) {
+        quiet_ns = (SILENT_ROWS_MAX * (1 + UPLINK_CLOCK_ERROR) +
+                    LOST_FRAMES_MAX * find_longest_frame(&boot)) *
+                   boot.period_ns;
     } else if (has_full_frame(&boot)) {
-        rows = FULL_FRAMES_MAX * find_longest_frame(&boot);
+        quiet_ns = FULL_FRAMES_MAX * find_longest_frame(&boot) * boot.period_ns;
     }
-    return (uint32_t)fmin(ceil(rows * boot.period_ns / 1e9), INT32_MAX);
+    quiet.seconds = (uint32_t)fmin(ceil(quiet_ns / 1e9), INT32_MAX);
+    return quiet;
 }

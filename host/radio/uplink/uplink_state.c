@@ -13,7 +13,7 @@
 #define VERSION        3
 #define POSITION_MAX   (INT64_C(1) << 60)
 #define TIMESTAMP_MAX  (INT64_MAX / 8 * 7)
-#define FLAGS_MAX      (2 * UPLINK_COUNTED - 1)
+#define FLAGS_MAX      (2 * UPLINK_JOINED - 1)
 #define LIST_COUNT_MAX (1 << 24)
 
 struct transfer {
@@ -156,6 +156,8 @@ static void transfer_device(struct transfer *io, struct uplink_device *device) {
         device->piece_position =
             integer(io, device->piece_position, -POSITION_MAX, POSITION_MAX);
         stats->cannot_split = natural(io, stats->cannot_split, 1) != 0;
+        stats->last_slow_ns =
+            integer(io, stats->last_slow_ns, 0, UPLINK_TIME_MAX_NS);
     }
 }
 
@@ -170,12 +172,14 @@ static bool needs_version_3(const struct uplink_device *device) {
     for (size_t kind = 0; kind < UPLINK_LIST_COUNT; kind++) {
         for (size_t i = 0; i < device->lists[kind].count; i++) {
             if (kind == UPLINK_PIECES ||
-                uplink_has(device->lists[kind].items[i], UPLINK_COUNTED)) {
+                uplink_has(device->lists[kind].items[i],
+                           UPLINK_COUNTED | UPLINK_JOINED)) {
                 return true;
             }
         }
     }
-    return device->stats.dropped_rows != 0 || device->stats.cannot_split;
+    return device->stats.dropped_rows != 0 || device->stats.cannot_split ||
+           device->stats.last_slow_ns != 0;
 }
 
 static void save_device(struct transfer *io, struct uplink_device device) {

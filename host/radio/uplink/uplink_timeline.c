@@ -142,12 +142,14 @@ static bool is_evidence(const struct uplink_boot *boot, size_t index) {
 }
 
 /*
- * Pieces can keep a radio at its duty cycle, so that it sends at any time
- * between two samples. That phase must not pass for drift.
+ * A radio at its duty cycle sends at any time between two samples. That phase
+ * must not pass for drift. Schemas of release 0.6 keep their timestamps.
  */
 static bool has_queue(const struct uplink_boot *boot) {
-    for (size_t i = boot->count; boot->schema->splits && i-- != 0 &&
-                                 i + EVIDENCE_COUNT >= boot->count;) {
+    bool has_options = boot->schema->splits || boot->schema->silence_ns != 0;
+
+    for (size_t i = boot->count;
+         has_options && i-- != 0 && i + EVIDENCE_COUNT >= boot->count;) {
         if (boot->entries[i]->age > 1) {
             return true;
         }

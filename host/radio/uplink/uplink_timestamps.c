@@ -68,10 +68,14 @@ static void note_state(const struct storing *storing,
         device->was_reported_unverified = true;
         uplink_notice_unverified(storing->receiver, device, boot->schema);
     }
-    if (!device->was_reported_slow && entry == uplink_boot_tail(boot) &&
-        uplink_exceeded_silence(boot) != 0) {
-        device->was_reported_slow = true;
-        uplink_notice_silence(storing->receiver, device, boot);
+    if (entry == uplink_boot_tail(boot) && uplink_exceeded_silence(boot) != 0) {
+        if (device->stats.last_slow_ns == 0) {
+            uplink_notice_silence(storing->receiver, device, boot);
+        }
+        device->stats.last_slow_ns = entry->arrival_ns;
+    } else if (entry == uplink_boot_tail(boot) &&
+               !uplink_has(boot->entries[0], UPLINK_TRIMMED)) {
+        device->stats.last_slow_ns = 0; /* new firmware may have corrected it */
     }
     if (lacks_clock && !device->lacks_clock) {
         uplink_notice_unset_clock(storing->receiver, device);

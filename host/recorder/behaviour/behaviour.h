@@ -34,6 +34,7 @@ struct behaviour {
     bool is_ended; /* its entity has another unit now; implies `is_exempt` */
     bool is_unfiltered; /* alerts=all */
     bool has_bounds;    /* its device sends changes at once */
+    bool is_stated;     /* `quiet_s` comes from its schema's `:silence` */
     int64_t interval_s; /* the usual step between readings; 0: unknown */
     int64_t gap_s;      /* the longest recurring step */
     int64_t hold_s;     /* a longer step is an outage; 0: none is */

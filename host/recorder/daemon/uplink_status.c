@@ -149,6 +149,12 @@ static bool cannot_split(const struct uplink_device_stats *stats) {
     return stats->cannot_split && is_recent(stats->last_frame_ns, 7 * DAY_S);
 }
 
+/* With bounds, the next long silence may be days away. */
+static bool is_slow(const struct uplink_device_stats *stats) {
+    return stats->last_slow_ns != 0 &&
+           is_recent(stats->last_slow_ns, 7 * DAY_S);
+}
+
 /* Each is one alert, however many devices have the problem. */
 static const struct problem {
     bool (*affects)(const struct uplink_device_stats *stats);
@@ -167,7 +173,13 @@ static const struct problem {
      "the schema has :split, but the firmware drops any row that exceeds a "
      "packet; " UPLINK_UNSPLIT_REMEDY,
      "The firmware of all sensors suits their schemas",
-     "no active device has a :split schema and firmware that cannot split"}};
+     "no active device has a :split schema and firmware that cannot split"},
+    {is_slow, "uplink:silence", "A sensor is silent for longer than it states",
+     "its frames are further apart than the :silence of its schema, so it may "
+     "be reported offline by mistake; " UPLINK_SILENCE_REMEDY,
+     "Sensors keep to their stated silence",
+     "no device has exceeded the :silence of its schema since its reboot, or "
+     "for a week"}};
 
 static void review_problem(const struct problem *problem,
                            const struct source_set *set, struct hook *hook) {

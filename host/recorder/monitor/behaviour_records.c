@@ -108,7 +108,8 @@ static int put_device_lines(struct qres_buffer *text,
         return QRES_OK;
     }
     return state_file_print(text, QUIET_PREFIX "%u\t%d\n",
-                            (unsigned)entry->quiet_s, entry->has_bounds);
+                            (unsigned)entry->quiet_s,
+                            entry->has_bounds + 2 * entry->is_stated);
 }
 
 int behaviour_table_format(const struct behaviour_table *table,
@@ -181,8 +182,9 @@ static void merge_habits(struct behaviour_table *table, struct qres_cell field,
 
         habits_merge(&entry->habits, habits);
         if (reader != NULL && reader->quiet_s != 0) {
-            entry->quiet_s = reader->quiet_s & INT32_MAX;
+            entry->quiet_s = reader->quiet_s & BEHAVIOUR_QUIET_MAX_S;
             entry->has_bounds = reader->has_bounds;
+            entry->is_stated = reader->is_stated;
         }
         if (reader != NULL && reader->ended_s != 0 &&
             entity_place_claim(table, entry->device) != NULL) {
@@ -214,7 +216,8 @@ bool behaviour_reader_put(struct behaviour_reader *reader, const char *line) {
 
         reader->quiet_s =
             (uint32_t)strtoul(line + strlen(QUIET_PREFIX), &end, 10);
-        reader->has_bounds = strtoul(end, NULL, 10) != 0;
+        reader->has_bounds = strtoul(end, NULL, 10) % 2 != 0;
+        reader->is_stated = strtoul(end, NULL, 10) >= 2;
         return true;
     }
     if (strncmp(line, SERIES_PREFIX, strlen(SERIES_PREFIX)) != 0) {

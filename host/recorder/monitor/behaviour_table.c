@@ -171,6 +171,7 @@ struct behaviour behaviour_table_at(const struct behaviour_table *table,
     }
     found.quiet_s = entry->quiet_s;
     found.has_bounds = entry->has_bounds;
+    found.is_stated = entry->is_stated;
     return found;
 }
 
@@ -211,12 +212,15 @@ void behaviour_table_interrupt(struct behaviour_table *table,
 }
 
 void behaviour_table_set_quiet(struct behaviour_table *table, const char *label,
-                               uint32_t quiet_s, bool has_bounds) {
+                               uint32_t quiet_s, bool has_bounds,
+                               bool is_stated) {
+    quiet_s = quiet_s < BEHAVIOUR_QUIET_MAX_S ? quiet_s : BEHAVIOUR_QUIET_MAX_S;
     for (uint32_t i = behaviour_table_first(table, label); i != NAME_NONE;
          i = table->entries.items[i].next) {
         table->has_merged |= table->entries.items[i].quiet_s != quiet_s;
-        table->entries.items[i].quiet_s = quiet_s & INT32_MAX;
+        table->entries.items[i].quiet_s = quiet_s & BEHAVIOUR_QUIET_MAX_S;
         table->entries.items[i].has_bounds = has_bounds;
+        table->entries.items[i].is_stated = is_stated;
     }
 }
 
@@ -280,6 +284,7 @@ void behaviour_table_sweep(struct behaviour_table *table) {
             table->entries.items[number].habits = entry->habits;
             table->entries.items[number].quiet_s = entry->quiet_s;
             table->entries.items[number].has_bounds = entry->has_bounds;
+            table->entries.items[number].is_stated = entry->is_stated;
         }
         if (number < table->entries.count && entry->device < old.places.count) {
             struct entity_place *place =

@@ -24,9 +24,12 @@ struct behaviour_entry {
     uint32_t field;
     uint32_t device;
     uint32_t next; /* entry of the same device, or NAME_NONE */
-    unsigned quiet_s : 31;
+    unsigned quiet_s : 30;
     bool has_bounds : 1;
+    bool is_stated : 1;
 };
+
+#define BEHAVIOUR_QUIET_MAX_S 0x3fffffffu
 
 #define ENTITY_APART UINT32_MAX /* it neither ends nor ends other series */
 
@@ -83,9 +86,10 @@ struct qres_cell behaviour_table_key(const struct behaviour_table *table,
 /* The current silence of a device, or of all for "", is not to be learned. */
 void behaviour_table_interrupt(struct behaviour_table *table,
                                const char *label);
-/* Sets `quiet_s` and `has_bounds` for the series that a device has. */
+/* Sets these members of `behaviour` for the series that a device has. */
 void behaviour_table_set_quiet(struct behaviour_table *table, const char *label,
-                               uint32_t quiet_s, bool has_bounds);
+                               uint32_t quiet_s, bool has_bounds,
+                               bool is_stated);
 /* Resets the series of a device, so that the next sweep removes them. */
 void behaviour_table_forget(struct behaviour_table *table, const char *label);
 /* Removes series that have long been gone, and renumbers the others. */
@@ -202,6 +206,7 @@ struct behaviour_reader {
     struct behaviour_table *table; /* NULL: records are skipped */
     bool has_key;
     bool has_bounds;
+    bool is_stated;
     uint32_t quiet_s;
     uint32_t ended_s;
     size_t key_size;

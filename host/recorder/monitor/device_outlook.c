@@ -110,7 +110,7 @@ static void consider_field(struct device_outlook *outlook,
     outlook->quiet_s = (uint32_t)field.quiet_s;
     if (field.has_set_hold) {
         consider_hold(outlook, &field);
-    } else if (field.has_bounds) {
+    } else if (field.has_bounds || field.is_stated) {
         /* Its rows are sampled, but arrive on change or with a heartbeat. */
         consider_hold(outlook,
                       &(struct behaviour){.has_heartbeat = true,

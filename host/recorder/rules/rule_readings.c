@@ -298,7 +298,7 @@ static int64_t shorten_hold_s(struct behaviour known,
     if (known.has_set_hold) {
         return known.hold_s;
     }
-    if (known.has_bounds) {
+    if (known.has_bounds || known.is_stated) {
         return known.quiet_s * 15 / 16;
     }
     if (known.is_paced) {
@@ -446,11 +446,26 @@ static bool is_sparse(const struct rule_series *series) {
            series->unknown_s - series->last_ms / 1000 <= UNKNOWN_MAX_S;
 }
 
+static bool has_exceeded_hold(const struct rule_set *set,
+                              const struct rule_series *series, int64_t held_s,
+                              int64_t now_s) {
+    struct behaviour known = rule_readings_behaviour(set, series);
+    int64_t hold_s;
+
+    /* A stated silence is between arrivals, however old their rows are. */
+    if (known.is_stated && !known.has_set_hold) {
+        return rule_min(now_s - series->seen_s,
+                        rule_series_awaited_s(set, series, now_s)) >
+               rule_max(shorten_hold_s(known, series), HOLD_MIN_S);
+    }
+    hold_s = rule_readings_hold_s(set, series);
+    return hold_s != 0 && held_s > hold_s;
+}
+
 static bool has_lost_readings(struct rule_set *set, struct rule_series *series,
                               int64_t now_s) {
     int64_t held_s = rule_min(rule_series_held_s(series, now_s),
                               rule_series_awaited_s(set, series, now_s));
-    int64_t hold_s;
 
     if (is_unavailable(set, series) &&
         !rule_readings_behaviour(set, series).has_set_hold) {
@@ -475,8 +490,7 @@ static bool has_lost_readings(struct rule_set *set, struct rule_series *series,
                    : !known.is_paced ||
                          held_s > choose_step_s(known, series) * 5 / 4;
     }
-    hold_s = rule_readings_hold_s(set, series);
-    return hold_s != 0 && held_s > hold_s;
+    return has_exceeded_hold(set, series, held_s, now_s);
 }
 
 /* ---- one report per device ---------------------------------------------- */

@@ -438,12 +438,12 @@ static void update_behaviours(struct uplink_input *input) {
             qres_cell_of("device"), uplink_receiver_stats(receiver, i).device};
         uint8_t key[SERIES_KEY_MAX];
         char label[SERIES_LABEL_SIZE];
-        bool has_bounds;
-        uint32_t quiet_s = uplink_receiver_quiet_s(receiver, i, &has_bounds);
+        struct uplink_quiet quiet = uplink_receiver_quiet(receiver, i);
 
         device_silence_name(
             (struct qres_cell){key, series_tag_print(&tag, key) - 1}, label);
-        behaviour_table_set_quiet(table, label, quiet_s, has_bounds);
+        behaviour_table_set_quiet(table, label, quiet.seconds, quiet.has_bounds,
+                                  quiet.is_stated);
     }
 }
 
