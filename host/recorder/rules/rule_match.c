@@ -100,7 +100,8 @@ static bool has_literal_star(const struct series_selector *selector) {
 static const char *explain_selector(const struct rule *rule,
                                     char out[HOOK_TEXT_SIZE]) {
     static const char *const problems[] = {
-        "its stream has had no rows yet; if this lasts, check the stream name",
+        ("its stream has had no rows since the start; if this lasts, check the "
+         "stream name"),
         "no row of its stream has had these tags; check the tags",
         "no selected row has had this field; check the field name",
         ("the field has had no value of this type; check the sensor and the "
@@ -113,6 +114,9 @@ static const char *explain_selector(const struct rule *rule,
     if (rule->match == MATCH_VALUE ||
         (rule->match != MATCH_FIELD && rule_count_series(rule) != 0)) {
         return NULL;
+    }
+    if (rule->has_unit_alert && rule->match != MATCH_FIELD) {
+        return "its entity has changed its unit; see the alert about this rule";
     }
     (void)snprintf(out, HOOK_TEXT_SIZE, "%s%s", problems[rule->match],
                    has_literal_star(&rule->setting->selector)
