@@ -188,3 +188,36 @@ test("an entity that also arrives through statestream has one row, with the rule
     assert.equal(await rows.count(), 1);
   });
 });
+
+test("an entity with only imported rows has a row, and Explore tells its streams apart", async () => {
+  const post = async (query, body) => assert.ok((await fetch(`${home.address}write?${query}`, { method: "POST", body })).ok);
+  const old = (id) => `zone.${id},domain=zone,entity_id=${id} value=2,friendly_name_str="Zone ${id}" ${Date.now() - 9000 * MINUTE}`;
+  await post("db=mqtt", 'statestream,domain=zone,entity_id=home state=1,friendly_name="Zone home"');
+  await post("history=yes&precision=ms", ["home", "work", "gone"].map(old).join("\n"));
+  assert.ok((await fetch(`${home.address}query`, { method: "POST", body: new URLSearchParams({ q: 'DELETE FROM "zone.gone"' }) })).ok);
+  await visit("overview?filter=zone", async (page) => {
+    await shows(card(page, "Zone"), /home\s*1.*work\s*2/s);
+    assert.equal(await card(page, "zone.home").count(), 0);
+    await page.goto(`${home.address}#explore`);
+    await shows(page.getByRole("group", { name: "Zone" }), /Zone home\s+zone\.home\s*Zone work\s*$/);
+  });
+});
+
+test("warnings quote their rules, and follow the faults of devices", async () => {
+  const rules = ["--rule", "dry: kW:value{entity_id=dryer} > 1", "--rule", "shut: *:value{entity_id=d} = 7"];
+  await restart(...OPTIONS, ...rules);
+  await write("kW,domain=sensor,entity_id=dryer value=0.3", ...["lock", "cover"].map((domain) => `${domain}.d,domain=${domain},entity_id=d value=0`));
+  await write("W,domain=sensor,entity_id=dryer value=300");
+  await visit("overview", async (page) => {
+    const summary = region(page, "Summary");
+    await shows(summary, /Rule firing.*No readings\s*Cellar.*Rule dry\s+the rule "dry: kW:value\{entity_id=dryer\} > 1" has lost/s);
+    await shows(summary, /Rule shut\s+the rule "shut: \*:value\{entity_id=d\} = 7" matches/);
+  });
+  await restart(...OPTIONS, ...rules);
+  await visit("health", async (page) => {
+    await shows(region(page, "Rules"), /> 1\s*its entity has changed its unit/);
+    await page.goto(`${home.address}#overview`);
+    await shows(region(page, "Summary"), /monitoring.*entities/);
+    assert.doesNotMatch(await region(page, "Summary").innerText(), /Rule dry:/);
+  });
+});

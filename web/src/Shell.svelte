@@ -83,7 +83,13 @@
   {#if named || home}
     <h1 class="unseen">{page.name}</h1>
     {#await page.load() then { default: Page }}
-      <Page />
+      <!-- After an exception, a page would keep its old values under "Live". -->
+      <svelte:boundary onerror={(error) => console.error(error)}>
+        <Page />
+        {#snippet failed(error, reset)}
+          <p class="panel" role="alert">This page has failed: {error} <button class="framed" onclick={reset}>Try again</button></p>
+        {/snippet}
+      </svelte:boundary>
     {:catch}
       <p>This page could not be loaded. Check that the server is running.</p>
     {/await}

@@ -39,7 +39,6 @@ const STUCK = solid("Stuck", "fault", BARS);
 export const LOOKS = {
   unwritten: hollow("Cannot write", "fault", CROSS),
   rule: solid("Rule firing", "fault", EXCLAMATION),
-  unprotected: hollow("Not protected", "fault", TRIANGLE),
   unread: hollow("No readings", "fault", SQUARE),
   overdue: hollow("Overdue", "fault", CROSS),
   unreachable: FAILING,
@@ -54,6 +53,7 @@ export const LOOKS = {
   frozen: STUCK,
   still: STUCK,
   suspect: solid("Faulty", "fault", WEDGE),
+  unprotected: hollow("Not protected", "fault", TRIANGLE),
   // Timelines show a storm beside a prestorm, so it needs a colour of its own.
   storm: { ...solid("Storm", "warning", DIAMOND), colour: "--storm" },
   trouble: hollow("Degraded", "warning", WEDGE),

@@ -28,6 +28,11 @@
   const isListed = (one: Series): boolean => !one.isAttribute || showsAttributes || ids.includes(idOf(one));
   const matches = $derived(sorted.filter((one, i) => terms.every((t) => texts[i]!.includes(t)) && isListed(one)));
   const groups = $derived(groupBy(matches.slice(0, limit), headingOf));
+  /** An entity has a stream for each route and unit. */
+  const repeated = $derived.by(() => {
+    const entities = groupBy(catalog.filter((one) => deviceOf(one)?.isEntity), ({ key }) => key);
+    return new Set(entities.flatMap(([key, own]) => (own.some(({ stream }) => stream !== own[0]!.stream) ? key : [])));
+  });
 
   /** The fields of a device keep their order. */
   function byDevice(all: Series[]): Series[] {
@@ -87,6 +92,7 @@
             onchange={() => toggle(series)}
           />
           {naming && (series.key || naming.of(series).field !== series.field) ? naming.of(series).name : labelOf(series)}
+          {#if repeated.has(series.key) && series.stream !== heading}<small>{series.stream}</small>{/if}
         </label>
       {/each}
     </div>
@@ -122,6 +128,16 @@
     gap: 4px;
     padding: 3px 0;
     cursor: pointer;
+  }
+  small {
+    flex: none;
+    max-width: 40%;
+    margin-left: auto;
+    overflow: hidden;
+    font-size: 12px;
+    font-style: italic;
+    text-overflow: ellipsis;
+    white-space: nowrap;
   }
   label:hover {
     background: var(--line);

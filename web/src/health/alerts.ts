@@ -66,7 +66,7 @@ function namesOf(stream: string, series: string) {
 }
 
 export function subjectOf({ kind, stream, series, node }: Pick<Alert, "kind" | "stream" | "series" | "node">): string {
-  if (kind === "unprotected") return (series ?? "").replace(/:unit .*/, "").replace(/^([^:]*):?/, (_, cause: string) => `${CAUSES[cause] ?? cause} `).trim();
+  if (kind === "unprotected") return (series ?? "").replace(/^(rule:[^:]*):.*/s, "$1").replace(/^([^:]*):?/, (_, cause: string) => `${CAUSES[cause] ?? cause} `).trim();
   if (node !== null) return `Node ${node}${series ? `: ${nameLabel(series)}` : ""}`;
   return SERVICES[kind] ?? namesOf(stream, series ?? "").name;
 }
@@ -87,7 +87,8 @@ export function fromAlert(alert: Alert): Problem {
     subject: subjectOf(alert),
     series: series ?? "",
     isGrouped: alert.is_grouped,
-    text: withZone(withNames(stream, alert.text)),
+    // A warning about a rule quotes its selector, which is no series.
+    text: withZone(alert.kind === "unprotected" && series?.startsWith("rule:") ? withLabels(alert.text) : withNames(stream, alert.text)),
     acknowledged: alert.acknowledged_ms ?? undefined,
     silencedUntil: alert.silenced_until_ms ?? undefined,
     silence: alert.silence ?? undefined,

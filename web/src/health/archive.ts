@@ -127,7 +127,8 @@ export async function readSensors(signal: AbortSignal, stream?: string): Promise
     const current = await readLatest(families, "WHERE time <= now() + 1d", signal);
     latest = [...new Map([...latest, ...current].map((one) => [idOf(one), one])).values()];
   }
-  await display.load(latest.map((one) => ({ ...one, field: "" })));
+  // Also the states of entities, whose rows would otherwise appear with their IDs first.
+  await display.load(latest.map((one) => (one.field === "value" || one.field === "state" ? one : { ...one, field: "" })));
   return latest.map((one) => ({ ...one, isOverdue: behaviours.get(idOf(one))?.is_overdue || one.time < now - FORGOTTEN_MS }));
 }
 

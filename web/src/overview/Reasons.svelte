@@ -9,7 +9,9 @@
   const { condition, now, isOverdue = false }: { condition: Condition; now: number; isOverdue?: boolean } = $props();
 
   const { alerts, checks } = $derived(condition);
-  const others = $derived(checks.filter(({ rule, state }) => !alerts.some((one) => one.state === RULE_STATES[state] && one.rule === rule)));
+  /** A rule can check an entity in both of its routes. */
+  const distinct = $derived([...new Map(checks.map((one) => [`${one.state} ${one.rule}`, one])).values()]);
+  const others = $derived(distinct.filter(({ rule, state }) => !alerts.some((one) => one.state === RULE_STATES[state] && one.rule === rule)));
 </script>
 
 {#each alerts as alert, i (i)}

@@ -29,13 +29,14 @@
   let heading = $state<HTMLElement>();
 
   const isLive = $derived(connection.state === "live");
-  const devices = $derived(sensors.value && currentDevices(groupDevices(sensors.value)));
+  const stored = $derived(groupDevices(sensors.value ?? []));
+  const devices = $derived(sensors.value && currentDevices(stored));
   /** Advances with each new status. */
   const now = $derived(said && devices ? recorderNow() : 0);
   const alerts = $derived(activeAlerts(said));
   const conditionOf = $derived(conditionFinder([...alerts, ...groupedOutages(said)], said));
   const ruleStates = $derived(said.rules.map(({ pending, firing }) => [pending, firing]).join());
-  const cards = $derived(devices?.length ? arrangeCards([...devices, ...awaitedDevices(devices, said)], conditionOf) : []);
+  const cards = $derived(devices?.length ? arrangeCards([...devices, ...awaitedDevices(stored, said)], conditionOf) : []);
 
   const filter = $derived(address.get("filter") ?? "");
   const matching = $derived(filterCards(cards, filter));

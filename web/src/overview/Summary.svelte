@@ -1,8 +1,10 @@
 <!-- Summary.svelte: the number of alerts, the first few of them, and advice that is not an alert. -->
 <script lang="ts">
   import { alertCount, briefReason, handledCounts, isHandled, type Problem } from "../health/alerts";
+  import { groupBy } from "../health/group";
   import Status from "../marks/Status.svelte";
   import type { Said } from "../recorder";
+  import { LOOKS } from "../states";
   import { count, roughlyAgo, some } from "../words";
   import type { Device } from "./devices";
   import Icon from "./Icon.svelte";
@@ -21,8 +23,14 @@
   const NAMED_MAX = 4;
   const open = $derived(alerts.filter((one) => !isHandled(one)));
   /** A failing target, broker or check of the recorder has no card, so this is its only place on the page. */
-  const named = $derived(open.filter(({ noun }, i) => i < NAMED_MAX || noun === "connection" || noun === "recorder check"));
-  const isNamed = (cause: string): boolean => named.some(({ state, series }) => state === "unprotected" && series === cause);
+  const isOwn = ({ noun }: Problem): boolean => noun === "connection" || noun === "recorder check";
+  /** Devices come first. Many faults of one kind must not hide those of another. */
+  const named = $derived.by(() => {
+    const kinds = groupBy(open.filter((one) => !isOwn(one)), ({ state }) => LOOKS[state].label);
+    const firsts = [...kinds.values()].flatMap((same) => same.slice(0, NAMED_MAX));
+    return [...firsts.filter(({ state }, i) => i < NAMED_MAX || LOOKS[state].severity === "fault"), ...open.filter(isOwn)];
+  });
+  const isNamed = (cause: string): boolean => named.some(({ state, series }) => state === "unprotected" && series?.replace(/:unit .*/s, "") === cause);
   const idleRules = $derived(devices?.length ? said.rules.filter(({ name, problem }) => problem && !isNamed(`rule:${name}`)) : []);
   const pendingCount = $derived(said.rules.filter(({ pending }) => pending > 0).length);
   const isUnheard = $derived(said.rules.length + alerts.length > 0 && said.status.notifications?.targets.length === 0);

@@ -109,9 +109,11 @@ function entityCards(entities: Row[]): Card[] {
 
 /** The most urgent first. */
 export function arrangeCards(devices: Device[], conditionOf: ConditionOf): Card[] {
-  const entities = groupBy(devices.filter(({ names }) => names.isEntity), ({ key }) => key);
+  // A stream without rows can have the name of an entity.
+  const isEntity = ({ names, sensors }: Device): boolean => names.isEntity && sensors.length > 0;
+  const entities = groupBy(devices.filter(isEntity), ({ key }) => key);
   const groups = entityCards([...entities.values()].flatMap((routes) => joinRoutes(routes, conditionOf)));
-  const cards = devices.filter(({ names }) => !names.isEntity).map((one) => deviceCard(one, conditionOf));
+  const cards = devices.filter((one) => !isEntity(one)).map((one) => deviceCard(one, conditionOf));
   return [...groups, ...cards].sort((a, b) => byNeed(a, b) || rank(a.state) - rank(b.state));
 }
 

@@ -1,1 +1,0 @@
-import{Vn as e}from"./index-CgS8fI2t.js";e();
