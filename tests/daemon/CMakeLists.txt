@@ -161,7 +161,7 @@ if(sodium AND http_server)
   recorder_tests(main recoveries)
   recorder_tests(heavy anomaly_peers incidents)
   recorder_tests(extended behaviour quiet_house uplink_bounds)
-  recorder_tests(slow entities uplink_pieces uplink_silence witness)
+  recorder_tests(slow entities uplink_fleet uplink_pieces uplink_silence witness)
   recorder_tests(extended alerts display_names first_estimate forecast model_api monitor silence
     array_roles operations python_models swarm_clients traffic)
   recorder_tests(extended model_extended model_history model_submissions)

@@ -529,6 +529,20 @@ size_t uplink_receiver_device_count(const struct uplink_receiver *receiver) {
     return receiver->devices.count;
 }
 
+static uint8_t count_unknown_run(const struct uplink_device *device) {
+    const struct uplink_list *waiting = &device->lists[UPLINK_WAITING];
+    const struct uplink_list *placed = &device->lists[UPLINK_PLACED];
+    int64_t known_ns =
+        placed->count != 0 ? placed->items[placed->count - 1]->arrival_ns : -1;
+    uint8_t run = 0;
+
+    while (run < UPLINK_UNKNOWN_RUN && run < waiting->count &&
+           waiting->items[waiting->count - 1 - run]->arrival_ns > known_ns) {
+        run++;
+    }
+    return run;
+}
+
 struct uplink_device_stats
 uplink_receiver_stats(const struct uplink_receiver *receiver, size_t index) {
     const struct uplink_device *device = receiver->devices.items[index];
@@ -539,6 +553,7 @@ uplink_receiver_stats(const struct uplink_receiver *receiver, size_t index) {
     stats.piece_count = device->lists[UPLINK_PIECES].count;
     stats.held_frames = count_held(device);
     stats.waiting_frames = waiting->count;
+    stats.unknown_run = count_unknown_run(device);
     stats.waiting_check =
         waiting->count != 0 ? check_of(waiting->items[waiting->count - 1]) : 0;
     return stats;

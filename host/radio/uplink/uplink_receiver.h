@@ -81,6 +81,8 @@ struct uplink_doubt {
 #define UPLINK_DROPPING_REMEDY                                                 \
     "sample less often, use coarser steps or a higher data rate, or raise "    \
     "QRES_UPLINK_RING"
+#define UPLINK_SCHEMA_REMEDY                                                   \
+    "add the exact schema text of its firmware with --schema, then reload"
 #define UPLINK_SILENCE_REMEDY                                                  \
     "shorten the firmware's wait, or correct :silence in the schema"
 #define UPLINK_UNSPLIT_REMEDY                                                  \
@@ -99,6 +101,8 @@ struct uplink_receiver_config {
                    const struct uplink_doubt *doubt);
 };
 
+#define UPLINK_UNKNOWN_RUN 3 /* so many waiting frames are no strays */
+
 /* Counts since the device was first seen. */
 struct uplink_device_stats {
     struct qres_cell device; /* valid until the next call that changes state */
@@ -116,6 +120,7 @@ struct uplink_device_stats {
     size_t waiting_frames; /* for their schema */
     size_t held_frames;    /* for a frame that confirms position or time */
     uint8_t waiting_check; /* the check byte of the latest waiting frame */
+    uint8_t unknown_run;   /* of those, after its last rows; at most 3 */
     int64_t last_frame_ns;
     uint64_t doubtful_rows;
     struct uplink_doubt last_doubt;

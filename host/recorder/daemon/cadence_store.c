@@ -103,7 +103,7 @@ static void restore_record(struct cadence_store *store, const char *stream,
     }
     if (is_stream) {
         outage_watch_restore(&store->set->outages, cadence.last_s,
-                             store->start_s);
+                             store->start_s, saved_s != 0);
         stream_restore_cadence(&source->stream, &cadence, saved_s,
                                store->start_s);
     }

@@ -155,6 +155,11 @@ static bool is_slow(const struct uplink_device_stats *stats) {
            is_recent(stats->last_slow_ns, 7 * DAY_S);
 }
 
+static bool lacks_schema(const struct uplink_device_stats *stats) {
+    return stats->unknown_run == UPLINK_UNKNOWN_RUN &&
+           is_recent(stats->last_frame_ns, 7 * DAY_S);
+}
+
 /* Each is one alert, however many devices have the problem. */
 static const struct problem {
     bool (*affects)(const struct uplink_device_stats *stats);
@@ -169,6 +174,12 @@ static const struct problem {
      "send; " UPLINK_DROPPING_REMEDY,
      "Sensors no longer drop readings",
      "no device has reported dropped rows for a day"},
+    {lacks_schema, "uplink:schema", "A sensor's frames cannot be decoded",
+     "its frames have an unknown schema, so nothing checks its "
+     "readings; " UPLINK_SCHEMA_REMEDY ". If the device is not yours, set "
+     "--series 'STREAM{device=NAME} alerts=off'",
+     "The frames of all sensors can be decoded",
+     "no watched device sends frames of an unknown schema"},
     {cannot_split, "uplink:unsplit", "A sensor's firmware cannot split frames",
      "the schema has :split, but the firmware drops any row that exceeds a "
      "packet; " UPLINK_UNSPLIT_REMEDY,
@@ -198,7 +209,9 @@ static void review_problem(const struct problem *problem,
             struct uplink_device_stats stats =
                 uplink_receiver_stats(receiver, k);
 
-            if (problem->affects(&stats) && count++ == 0) {
+            if (problem->affects(&stats) &&
+                !uplink_input_is_exempt(&source->stream, stats.device) &&
+                count++ == 0) {
                 (void)snprintf(text, sizeof text, "%.100s: device %.*s",
                                source->stream.config.name,
                                (int)stats.device.size,

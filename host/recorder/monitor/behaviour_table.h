@@ -170,6 +170,7 @@ struct device_outlook {
     uint32_t quiet_s;  /* its cadence does not make it due sooner */
     bool is_irregular; /* its cadence does not apply */
     bool is_certain;   /* the hold comes from a heartbeat or a setting */
+    bool is_stated;    /* `quiet_s` comes from its schema's `:silence` */
     bool is_counter;
     bool is_mature;
     bool is_entity;

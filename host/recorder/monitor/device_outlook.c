@@ -108,6 +108,7 @@ static void consider_field(struct device_outlook *outlook,
                         field.interval_s == survey->trigger.interval_s;
 
     outlook->quiet_s = (uint32_t)field.quiet_s;
+    outlook->is_stated = field.is_stated;
     if (field.has_set_hold) {
         consider_hold(outlook, &field);
     } else if (field.has_bounds || field.is_stated) {

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "recorder_source.h"
+#include "uplink_receiver.h"
 #include "utf8.h"
 
 #define RECHECK_S       60
@@ -21,9 +22,15 @@
 #define OTHERS_NAMED    3
 #define NAME_MAX_SIZE   48
 
+#define HUB_ADVICE    "check the hub, broker or network"
+#define MORE_TEXT     " and more"
+#define SCHEMA_ADVICE "its frames have an unknown schema; " UPLINK_SCHEMA_REMEDY
+
 struct outage_leader {
     const struct reporter *reporter;
+    int64_t sent_s;
     bool is_shared; /* its alert names other devices, which are still down */
+    bool has_more;  /* than it could name */
 };
 
 struct outage_check {
@@ -45,20 +52,40 @@ struct other_devices {
 
 /* ---- causes ------------------------------------------------------------- */
 
+/* With a short hold, all that stopped together are late once one is due. */
+static bool is_late(const struct reporter *reporter, int64_t time_s) {
+    int64_t silent_s = time_s - reporter->seen_s;
+    int64_t rest_s = reporter->watch->outlook.hold_s - reporter->span_s;
+
+    return silent_s > reporter->span_s * 3 / 2 ||
+           (rest_s > reporter->span_s && silent_s > rest_s);
+}
+
 static bool has_stopped(const struct reporter *reporter, int64_t now_s) {
     const struct device_outlook *outlook = &reporter->watch->outlook;
 
     return reporter->is_silent || reporter->watch->is_due ||
-           (device_outlook_is_watched(outlook) && reporter->gap_s != 0 &&
-            now_s - reporter->seen_s > reporter->gap_s * 3 / 2 &&
+           (device_outlook_is_watched(outlook) && reporter->span_s != 0 &&
+            is_late(reporter, now_s) &&
             (reporter->device != NAME_NONE ||
              device_silence_is_single(&reporter->stream->monitor.silence)));
 }
 
 static bool stopped_together(const struct reporter *a,
                              const struct reporter *b) {
-    return a->seen_s <= b->seen_s + b->gap_s &&
-           b->seen_s <= a->seen_s + a->gap_s;
+    return a->seen_s <= b->seen_s + b->span_s &&
+           b->seen_s <= a->seen_s + a->span_s && !a->lacks_schema &&
+           !b->lacks_schema;
+}
+
+/* It is late only because the recorder was not running. */
+static bool was_unheard(const struct outage_check *check,
+                        const struct reporter *reporter, int64_t time_s) {
+    const struct outage pause = check->watch->restart;
+
+    return reporter->seen_s < pause.end_s && time_s >= pause.end_s &&
+           time_s <= pause.end_s + reporter->span_s &&
+           !is_late(reporter, time_s - (pause.end_s - pause.start_s));
 }
 
 static bool overlaps(const struct reporter *a, const struct reporter *b) {
@@ -67,15 +94,36 @@ static bool overlaps(const struct reporter *a, const struct reporter *b) {
             (a->device == NAME_NONE || b->device == NAME_NONE));
 }
 
+/* Whether `other` belongs to a reported outage that spared the reporter. */
+static bool has_other_cause(const struct outage_check *check,
+                            const struct reporter *reporter,
+                            const struct reporter *other) {
+    for (size_t i = 0; !reporter->is_silent && i < check->leaders.count; i++) {
+        const struct outage_leader *leader = &check->leaders.items[i];
+
+        if (leader->is_shared && stopped_together(leader->reporter, other) &&
+            !stopped_together(leader->reporter, reporter)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* They can all have stopped at `stop_s`. Those without an alert come first. */
 static struct other_devices find_others(const struct outage_check *check,
-                                        const struct reporter *reporter) {
+                                        const struct reporter *reporter,
+                                        int64_t stop_s) {
+    const size_t count = check->stopped.count;
     struct other_devices others = {0};
 
-    for (size_t i = 0; i < check->stopped.count && others.count <= OTHERS_NAMED;
-         i++) {
-        const struct reporter *each = check->stopped.items[i];
+    for (size_t i = 0; i < 2 * count && others.count <= OTHERS_NAMED; i++) {
+        const struct reporter *each = check->stopped.items[i % count];
         bool is_new =
-            stopped_together(reporter, each) && !overlaps(reporter, each);
+            each->is_silent == (i >= count) &&
+            each->seen_s + each->span_s >= stop_s &&
+            stopped_together(reporter, each) && !overlaps(reporter, each) &&
+            !(each->is_silent ? has_other_cause(check, reporter, each)
+                              : was_unheard(check, each, check->list.now_s));
 
         for (size_t k = 0; is_new && k < others.count; k++) {
             is_new = !overlaps(others.items[k], each);
@@ -87,33 +135,31 @@ static struct other_devices find_others(const struct outage_check *check,
     return others;
 }
 
-static void add_leader(struct outage_check *check,
-                       const struct reporter *reporter, bool is_shared) {
-    const struct outage_leader leader = {reporter, is_shared};
+/* A hub cannot have stopped before the last row that it delivered. */
+static size_t count_others(const struct outage_check *check,
+                           const struct reporter *reporter) {
+    int64_t stop_s = reporter->seen_s;
 
+    for (size_t i = 0; i < check->stopped.count; i++) {
+        const struct reporter *each = check->stopped.items[i];
+
+        if (each->seen_s > stop_s && stopped_together(reporter, each)) {
+            stop_s = each->seen_s;
+        }
+    }
+    return find_others(check, reporter, stop_s).count;
+}
+
+static void add_leader(struct outage_check *check,
+                       struct outage_leader leader) {
     (void)ARRAY_PUSH(&check->leaders, leader);
-    check->watch->is_settled &= !is_shared;
+    check->watch->is_settled &= !leader.is_shared;
 }
 
 /* If so, their device has failed in a new way. */
 static bool has_outlived(const struct reporter *reporter,
                          const struct reporter *first) {
     return reporter->seen_s > first->seen_s + 2 * first->gap_s;
-}
-
-static const struct outage_leader *
-find_leader(const struct outage_check *check, const struct reporter *reporter) {
-    for (size_t i = 0; i < check->leaders.count; i++) {
-        const struct outage_leader *leader = &check->leaders.items[i];
-        const struct reporter *first = leader->reporter;
-
-        if (reporters_share_device(first, reporter)
-                ? !has_outlived(reporter, first)
-                : leader->is_shared && stopped_together(first, reporter)) {
-            return leader;
-        }
-    }
-    return NULL;
 }
 
 /* ---- physical devices --------------------------------------------------- */
@@ -166,6 +212,40 @@ static bool has_device_sent(struct outage_check *check,
     return false;
 }
 
+/* ---- groups ------------------------------------------------------------- */
+
+/* Whether the reader of the leader's message knows that this one is down. */
+static bool is_covered(struct outage_check *check,
+                       const struct outage_leader *leader,
+                       const struct reporter *reporter) {
+    int64_t input_s = reporter->stream == leader->reporter->stream
+                          ? reporter->stream->cadence.last_s
+                          : check->watch->input_s;
+
+    return leader->has_more || reporter->is_silent ||
+           input_s <= leader->reporter->seen_s + leader->reporter->span_s ||
+           ((is_late(reporter, leader->sent_s) ||
+             leader->sent_s == check->list.now_s) &&
+            !was_unheard(check, reporter, leader->sent_s)) ||
+           has_device_sent(check, reporter);
+}
+
+static const struct outage_leader *
+find_leader(struct outage_check *check, const struct reporter *reporter) {
+    for (size_t i = 0; i < check->leaders.count; i++) {
+        const struct outage_leader *leader = &check->leaders.items[i];
+        const struct reporter *first = leader->reporter;
+
+        if (reporters_share_device(first, reporter)
+                ? !has_outlived(reporter, first)
+                : leader->is_shared && stopped_together(first, reporter) &&
+                      is_covered(check, leader, reporter)) {
+            return leader;
+        }
+    }
+    return NULL;
+}
+
 /* ---- alerts ------------------------------------------------------------- */
 
 static void write_advice(const struct outage_check *check,
@@ -186,9 +266,8 @@ static void write_advice(const struct outage_check *check,
             name.device);
     }
     (void)snprintf(out, SILENCE_ADVICE_SIZE,
-                   "check the hub, broker or network, because other devices "
-                   "also stopped: %s%s",
-                   names, others->count > OTHERS_NAMED ? " and more" : "");
+                   HUB_ADVICE ", because other devices also stopped: %s%s",
+                   names, others->count > OTHERS_NAMED ? MORE_TEXT : "");
 }
 
 static void raise_silent(struct outage_check *check, struct reporter *reporter,
@@ -210,17 +289,21 @@ static void raise_silent(struct outage_check *check, struct reporter *reporter,
 }
 
 static void lead_outage(struct outage_check *check, struct reporter *reporter) {
-    const struct other_devices others = find_others(check, reporter);
+    const struct other_devices others =
+        find_others(check, reporter, reporter->seen_s);
     /* Silencing one device must not hide the others. */
-    bool is_shared = others.count >= OTHERS_MIN &&
+    bool is_shared = count_others(check, reporter) >= OTHERS_MIN &&
                      !hook_is_silenced(check->hook, reporter_key(reporter));
     char advice[SILENCE_ADVICE_SIZE] = SILENCE_ADVICE;
 
     if (is_shared) {
         write_advice(check, &others, advice);
     }
-    raise_silent(check, reporter, OUTAGE_LEADER, advice);
-    add_leader(check, reporter, is_shared);
+    raise_silent(check, reporter, OUTAGE_LEADER,
+                 reporter->lacks_schema ? SCHEMA_ADVICE : advice);
+    add_leader(check,
+               (struct outage_leader){reporter, check->list.now_s, is_shared,
+                                      others.count > OTHERS_NAMED});
 }
 
 /* A change during a pause of the recorder is lost, so wait for the next one. */
@@ -245,7 +328,7 @@ static bool has_lost_hub(const struct outage_check *check,
     return is_hub_quiet(check->watch, check->list.now_s) &&
            reporter->watch->outlook.is_irregular &&
            reporter->watch->outlook.is_mature &&
-           find_others(check, reporter).count > OTHERS_MIN;
+           count_others(check, reporter) > OTHERS_MIN;
 }
 
 /* When its group has ended, a reporter gets time for its next row. */
@@ -316,9 +399,14 @@ static void restore_leader(struct outage_check *check,
         alert_list_find(&check->hook->alerts.list, &key);
 
     if (alert != NULL) {
-        add_leader(check, reporter,
-                   strcmp(alert->text, SILENCE_TEXT) != 0 &&
-                       find_others(check, reporter).count >= OTHERS_MIN);
+        /* A device that has stopped since must not dissolve the group. */
+        bool is_shared =
+            strstr(alert->text, HUB_ADVICE) != NULL &&
+            find_others(check, reporter, reporter->seen_s).count >= OTHERS_MIN;
+
+        add_leader(check, (struct outage_leader){
+                              reporter, alert->raised_s, is_shared,
+                              strstr(alert->text, MORE_TEXT) != NULL});
     }
 }
 
@@ -363,9 +451,12 @@ static void check_outages(struct outage_watch *watch, struct source_set *set,
 }
 
 void outage_watch_restore(struct outage_watch *watch, int64_t input_s,
-                          int64_t start_s) {
+                          int64_t start_s, bool is_saved) {
     if (input_s > watch->pause.start_s) {
         watch->pause = (struct outage){input_s, start_s};
+    }
+    if (is_saved && input_s > watch->restart.start_s) {
+        watch->restart = (struct outage){input_s, start_s};
     }
 }
 

@@ -23,7 +23,8 @@ struct reporter {
     struct silence_watch *watch;
     uint32_t device; /* NAME_NONE: the whole stream */
     int64_t seen_s;
-    int64_t gap_s; /* it stopped within this time after `seen_s`, if at all */
+    int64_t gap_s;  /* the time that it may need for its next row */
+    int64_t span_s; /* it stopped within this time after `seen_s`, if at all */
     /* Hashes that identify the physical device; 0: none. */
     uint32_t tags;
     uint32_t stem;     /* of an entity's name */
@@ -31,6 +32,7 @@ struct reporter {
     uint32_t host;     /* its number + 1, if the whole host has stopped */
     bool is_diagnostic;
     bool is_silent;
+    bool lacks_schema; /* its frames arrive, but give no rows */
 };
 
 struct reporter_list {
@@ -50,18 +52,19 @@ bool reporter_is_resting(const struct reporter_list *list,
 
 /* Zeroed is a start. */
 struct outage_watch {
-    int64_t input_s;     /* the last arrival in any stream, or the start */
-    struct outage pause; /* the last long one of all streams */
-    int64_t change_s;    /* the last arrival in a mixed stream */
+    int64_t input_s;       /* the last arrival in any stream, or the start */
+    struct outage pause;   /* the last long one of all streams */
+    struct outage restart; /* from the last arrival of the earlier run */
+    int64_t change_s;      /* the last arrival in a mixed stream */
     int64_t checked_s;
     size_t reporter_count; /* of the last check */
     bool has_news;         /* a reporter has become due since */
     bool is_settled;       /* none is due, and no outage has a group */
 };
 
-/* Notes the last arrival of a stream in an earlier run. */
+/* Notes the last arrival of a stream in an earlier run: saved, or estimated. */
 void outage_watch_restore(struct outage_watch *watch, int64_t input_s,
-                          int64_t start_s);
+                          int64_t start_s, bool is_saved);
 /* Once a second, after stream_check_silence(). */
 void outage_watch_tick(struct outage_watch *watch, struct source_set *set,
                        int64_t now_s);

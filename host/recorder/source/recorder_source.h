@@ -415,6 +415,11 @@ bool uplink_input_report_loss(struct uplink_input *input);
 const struct uplink_tally *uplink_input_tally(const struct uplink_input *input);
 const struct uplink_receiver *
 uplink_input_receiver(const struct uplink_input *input);
+/* The label that the rows of a device have, or would have. */
+void uplink_input_label(struct qres_cell device, char out[SERIES_LABEL_SIZE]);
+/* Whether a setting gives the whole device `alerts=off`. */
+bool uplink_input_is_exempt(const struct stream *stream,
+                            struct qres_cell device);
 
 /* ==== Predictive store (predictive_store.c) =============================== */
 

@@ -9,8 +9,10 @@
 #include <string.h>
 
 #include "recorder_source.h"
+#include "uplink_receiver.h"
 
 #define SIBLING_FACTOR 3
+#define STATED_PERCENT 42 /* of a quiet time: a little over one silence */
 
 struct host_list {
     struct name_table names;
@@ -87,6 +89,10 @@ static struct reporter describe_device(struct stream *stream, uint32_t number,
     if (entry->watch.outlook.is_irregular) {
         reporter.gap_s = entry->watch.outlook.gap_s;
     }
+    reporter.span_s =
+        entry->watch.outlook.is_stated
+            ? (int64_t)entry->watch.outlook.quiet_s * STATED_PERCENT / 100
+            : reporter.gap_s;
     identify_entity(&reporter, key);
     identify_host(&reporter, key, hosts);
     return reporter;
@@ -124,6 +130,7 @@ static void add_stream(struct reporter_list *list, struct stream *stream,
     whole.gap_s = silence->whole.outlook.is_irregular
                       ? silence->whole.outlook.gap_s
                       : cadence_grace_s(&stream->cadence);
+    whole.span_s = whole.gap_s;
     whole.is_silent = stream->stats.is_silent;
     (void)ARRAY_PUSH(&list->all, whole);
 }
@@ -134,14 +141,44 @@ static bool is_long_after(const struct reporter_list *list,
     return time_s - reporter->seen_s > list->now_s - time_s;
 }
 
+/* `first` is the first reporter of the stream that was added last. */
+static void mark_unknown_schemas(struct reporter_list *list, size_t first,
+                                 const struct uplink_receiver *receiver) {
+    for (size_t i = 0; i < uplink_receiver_device_count(receiver); i++) {
+        struct uplink_device_stats stats = uplink_receiver_stats(receiver, i);
+        char label[SERIES_LABEL_SIZE];
+
+        if (stats.unknown_run == 0) {
+            continue;
+        }
+        uplink_input_label(stats.device, label);
+        for (size_t k = first; k < list->all.count; k++) {
+            struct reporter *each = &list->all.items[k];
+
+            /* A stream without rows has no devices yet. */
+            each->lacks_schema |=
+                each->device == NAME_NONE
+                    ? k == first && stats.unknown_run == UPLINK_UNKNOWN_RUN
+                    : strcmp(reporter_key(each).series, label) == 0 &&
+                          is_long_after(list, each,
+                                        series_seconds(stats.last_frame_ns));
+        }
+    }
+}
+
 void reporters_collect(struct reporter_list *list, struct source_set *set) {
     struct host_list hosts = {0};
 
     for (size_t i = 0; i < set->count; i++) {
         struct stream *stream = &set->sources[i].stream;
+        size_t first = list->all.count;
 
         if (!set->sources[i].is_over && !stream->config.is_predictive) {
             add_stream(list, stream, &hosts);
+        }
+        if (set->sources[i].uplinks != NULL) {
+            mark_unknown_schemas(
+                list, first, uplink_input_receiver(set->sources[i].uplinks));
         }
     }
     for (size_t i = 0; i < list->all.count; i++) {

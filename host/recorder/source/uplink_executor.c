@@ -46,13 +46,15 @@ static int reject(struct uplink_executor *executor, struct qres_cell text,
 }
 
 /* Without the state of its device, a frame cannot be decoded for the rules. */
-static void report_limit(const struct stream *stream, const char *reason) {
+static void report_limit(const struct stream *stream, struct qres_cell device,
+                         const char *reason) {
     if (strcmp(reason, UPLINK_DEVICE_LIMIT_TEXT) == 0) {
         unprotected_limit(
             stream->config.hook, "max-devices", stream->config.name,
             "max-devices is reached, so frames of further devices are neither "
             "decoded nor checked by rules; raise max-devices");
-    } else if (strcmp(reason, UPLINK_WAITING_LIMIT_TEXT) == 0) {
+    } else if (strcmp(reason, UPLINK_WAITING_LIMIT_TEXT) == 0 &&
+               !uplink_input_is_exempt(stream, device)) {
         unprotected_limit(
             stream->config.hook, "waiting-frames", stream->config.name,
             "too many frames wait for an unknown schema, so the oldest are "
@@ -69,7 +71,7 @@ static void on_discard(void *context, const struct uplink_frame *frame,
                    (int)frame->device.size, (const char *)frame->device.text,
                    reason);
     if (!executor->is_replaying) {
-        report_limit(executor->stream, reason);
+        report_limit(executor->stream, frame->device, reason);
     }
     executor->line.size = 0;
     if (uplink_message_write(frame, UPLINK_FORMAT_TIMED_LINE,

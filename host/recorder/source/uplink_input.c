@@ -421,6 +421,30 @@ static void time_out_devices(struct uplink_input *input) {
     }
 }
 
+static struct qres_cell print_key(struct qres_cell device,
+                                  uint8_t key[SERIES_KEY_MAX]) {
+    const struct series_tag tag = {qres_cell_of("device"), device};
+
+    return (struct qres_cell){key, series_tag_print(&tag, key) - 1};
+}
+
+void uplink_input_label(struct qres_cell device, char out[SERIES_LABEL_SIZE]) {
+    uint8_t key[SERIES_KEY_MAX];
+
+    device_silence_name(print_key(device, key), out);
+}
+
+bool uplink_input_is_exempt(const struct stream *stream,
+                            struct qres_cell device) {
+    const struct behaviour_table *table = stream->monitor.silence.behaviours;
+    uint8_t key[SERIES_KEY_MAX];
+
+    return table != NULL &&
+           series_options_find(table->settings, table->state, table->stream,
+                               qres_cell_of(""), print_key(device, key))
+               .overrides.is_exempt;
+}
+
 /* Rows do not show that their sender has bounds, but its frames do. */
 static void update_behaviours(struct uplink_input *input) {
     const struct uplink_receiver *receiver = input->executor.receiver;
@@ -434,14 +458,10 @@ static void update_behaviours(struct uplink_input *input) {
     input->quiet_record_count = input->executor.record_count;
     input->quiet_series_count = table->entries.count;
     for (size_t i = 0; i < uplink_receiver_device_count(receiver); i++) {
-        const struct series_tag tag = {
-            qres_cell_of("device"), uplink_receiver_stats(receiver, i).device};
-        uint8_t key[SERIES_KEY_MAX];
         char label[SERIES_LABEL_SIZE];
         struct uplink_quiet quiet = uplink_receiver_quiet(receiver, i);
 
-        device_silence_name(
-            (struct qres_cell){key, series_tag_print(&tag, key) - 1}, label);
+        uplink_input_label(uplink_receiver_stats(receiver, i).device, label);
         behaviour_table_set_quiet(table, label, quiet.seconds, quiet.has_bounds,
                                   quiet.is_stated);
     }
