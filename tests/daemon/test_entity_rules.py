@@ -117,6 +117,18 @@ def one_id_in_several_domains_is_reported_once(node):
     expect(hook.wait(2)["title"], "The rule r0 no longer matches several domains")
 
 
+def one_class_in_several_domains_is_reported(node):
+    tests = "value{%s} = 1", "value{%s} < 20", "state{%s} = on", "value{%s,domain=*} = 1"
+    server = start(node, *(f"--rule=r{i}: *:{each % 'device_class=moisture'}"
+                           for i, each in enumerate(tests)), speed=50)
+    fields = 'value=0,state="off",device_class_str="moisture"'
+    post(server, row("binary_sensor.leak", fields) + row("sensor.soil", fields))
+    node.wait_for(lambda: "warning" in listing(server)["rules"][0])
+    first, *others = listing(server)["rules"]
+    assert first["warning"].startswith("its device_class exists in both"), first
+    assert not any("warning" in each for each in others), others
+
+
 def messages_have_the_word_of_the_row(node):
     hook = Webhook()
     words = "--webhook", hook.url, "--rule=on: *:value = 1"
@@ -237,6 +249,7 @@ CASES = (
     a_class_selects_from_the_first_row_and_after_a_crash,
     a_class_of_statestream_follows_the_state,
     one_id_in_several_domains_is_reported_once,
+    one_class_in_several_domains_is_reported,
     messages_have_the_word_of_the_row,
     units_come_from_the_rows,
     a_past_threshold_alert_has_number_and_word,

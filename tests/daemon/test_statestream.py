@@ -6,6 +6,7 @@ test_home_assistant.py runs the real Home Assistant.
 """
 
 import sys
+import time
 
 from harness import NOON
 from mqtt_recorder import expect, rows, run_cases
@@ -32,6 +33,15 @@ def write_freezer(home, state):
         f"°C,domain=sensor,entity_id=freezer value={state},"
         f'friendly_name_str="Kühltruhe" {int(home.recorder.now_s)}000000000\n',
         "/write?db=home_assistant")
+
+
+def lock(home, state):
+    if state != "unavailable":
+        home.recorder.write(
+            f'lock.door,domain=lock,entity_id=door,source=HA state="{state}",'
+            f'friendly_name_str="DOOR" {int(home.recorder.now_s * 1000)}000000\n',
+            "/write?db=home_assistant")
+    home.publish(named(state, "lock.door"))
 
 
 def each_kind_of_entity_is_reported_and_recovers(node):
@@ -148,7 +158,7 @@ def a_no_data_rule_does_not_postpone_the_report(node):
         home.start(WARM, "rule = dead: °C:value{entity_id=freezer} no data for 3h")
         freezer(home, "-19.0", with_influxdb=True)
         freezer(home, "unavailable")
-        home.expect(10, "No data from Kühltruhe")
+        home.expect(10, "No readings from Kühltruhe")
         expect(home.rule_states()["warm"], ["no_readings"])
 
 
@@ -207,6 +217,79 @@ def a_row_of_the_influxdb_integration_ends_the_alert(node):
         home.expect(10)
 
 
+def those_that_stay_dead_are_reported_again(node):
+    with open_home(node.folder, NOON) as home:
+        home.start()
+        home.publish(named("on", "light.a"))
+        home.publish(named("unavailable", "sensor.b", "light.a", "light.c", "lock.d"))
+        home.expect(10, "No data from A")
+        home.publish(named("on", "light.a"))
+        home.expect(7, "Resolved: A", "No data from B")
+        home.publish(named("on", "light.c"))
+        home.recorder.stop()
+        home.start()
+        (post,) = home.expect(7, "No data from B")
+        assert "other entities are too: D\n" in post["message"], post
+        home.expect(6)
+
+
+def a_flapping_entity_is_reported_once(node):
+    with open_home(node.folder, NOON) as home:
+        home.start("rule = jam: *:state{domain=lock} = jammed")
+        for titles in [], ["No data from Kühltruhe", "No readings from DOOR"], []:
+            freezer(home, "-19.0", with_influxdb=True)
+            lock(home, "locked")
+            home.recorder.advance(home.recorder.now_s + 13)
+            freezer(home, "unavailable")
+            lock(home, "unavailable")
+            home.expect(6, *titles)
+        freezer(home, "-4.0")
+        freezer(home, "-5.0")
+        lock(home, "locked")
+        posts = home.expect(6, "Reporting again: DOOR is locked", "Resolved: Kühltruhe")
+        assert posts[-1]["message"].startswith(
+            "Kühltruhe is available again: -5.0 °C (lasted "), posts
+
+
+def only_a_thermometer_that_had_a_value_must_not_be_unknown(node):
+    with open_home(node.folder, NOON) as home:
+        home.start()
+        others = {"sensor.probe": ("unknown", {"device_class": "temperature"}),
+                  "sensor.washer": ("unknown", {"device_class": "duration"})}
+        freezer(home, "-19.0")
+        home.publish(named("5", "sensor.washer"))
+        home.publish(others)
+        freezer(home, "unknown")
+        home.recorder.stop()
+        home.recorder.set_clock(NOON + 55 * 60)
+        home.start()
+        home.expect(4)
+        (post,) = home.expect(3, "No data from Kühltruhe")
+        assert "without a value in Home Assistant, last value -19" in post["message"]
+
+
+def each_rule_reports_its_entity_once(node):
+    with open_home(node.folder, NOON) as home:
+        home.start(WARM, "rule = dead: °C:value{entity_id=freezer} no data for 3h",
+                   "rule = jam: *:state{domain=lock} = jammed")
+        freezer(home, "-19.0", with_influxdb=True)
+        lock(home, "jammed")
+        home.expect(1, "DOOR is jammed")
+        lock(home, "locked")
+        home.expect(3, "Recovered: DOOR is locked")
+        expect(len(home.listing()["alerts"]), 1)
+        since = time.strftime("Since %a %d %b %H:%M",
+                              time.localtime(home.recorder.now_s))
+        freezer(home, "unavailable")
+        lock(home, "unavailable")
+        home.publish(named("unavailable", "light.a"))
+        *ruled, other = home.expect(10, "No readings from Kühltruhe",
+                                    "No readings from DOOR", "No data from A")
+        for post in ruled:
+            assert f"unavailable in Home Assistant\n{since}" in post["message"], post
+        assert "check the device" in other["message"], other
+
+
 if __name__ == "__main__":
     sys.exit(run_cases([
         each_kind_of_entity_is_reported_and_recovers,
@@ -220,4 +303,8 @@ if __name__ == "__main__":
         a_damaged_file_and_an_exemption_end_cleanly,
         any_state_or_attribute_is_stored,
         a_row_of_the_influxdb_integration_ends_the_alert,
+        those_that_stay_dead_are_reported_again,
+        a_flapping_entity_is_reported_once,
+        only_a_thermometer_that_had_a_value_must_not_be_unknown,
+        each_rule_reports_its_entity_once,
     ]))

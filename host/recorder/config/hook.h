@@ -56,7 +56,17 @@ enum entity_state {
     ENTITY_LOST /* for long enough to report it */
 };
 
+struct entity_status {
+    enum entity_state state;
+    int64_t since_s;    /* unless it is available */
+    const char *series; /* likewise: that of its state in statestream */
+    const char *text;   /* likewise: one of the next two */
+    bool is_flapping;   /* any return has yet to last */
+};
+
 #define UNAVAILABLE_TEXT "unavailable in Home Assistant"
+#define NO_VALUE_TEXT    "without a value in Home Assistant"
+#define AVAILABLE_TEXT   "available again"
 #define UNAVAILABLE_ADVICE                                                     \
     "check the device, or set hold=forever for it if it is often off"
 
@@ -102,8 +112,14 @@ struct hook {
     /* Whether `broker-lost` explains a lack of data; set with `broker`. */
     bool (*is_cut_off)(const struct mqtt_link *broker, struct alert_key key);
     const struct availability *entities; /* NULL without MQTT */
-    enum entity_state (*find_entity)(const struct availability *entities,
-                                     struct alert_key key);
+    /* Set with `entities`; see availability.h. */
+    struct entity_status (*find_entity)(const struct availability *entities,
+                                        struct alert_key key);
+    bool (*are_twins)(const struct availability *entities, struct alert_key a,
+                      struct alert_key b);
+    bool (*word_return)(const struct availability *entities,
+                        const struct alert *incident,
+                        char out[ALERT_TEXT_SIZE]);
     const struct source_set *sources; /* or NULL */
     /* Whether a stored row's device has never been live; set with `sources`. */
     bool (*is_imported)(const struct source_set *sources, const char *stream,
@@ -153,7 +169,7 @@ static inline bool hook_is_cut_off(const struct hook *hook,
 
 static inline enum entity_state hook_find_entity(const struct hook *hook,
                                                  struct alert_key key) {
-    return hook->entities != NULL ? hook->find_entity(hook->entities, key)
+    return hook->entities != NULL ? hook->find_entity(hook->entities, key).state
                                   : ENTITY_AVAILABLE;
 }
 

@@ -84,7 +84,15 @@ static bool on_incident(void *context, const char *kind,
                              : strcmp(kind, "resolved") == 0];
     int64_t now_s = wall_clock_s();
     const char *stream = alert->key.stream;
+    char present[ALERT_TEXT_SIZE];
+    struct alert returned = *alert;
 
+    /* The list keeps the problem, but people need the present value. */
+    if (strcmp(kind, "resolved") == 0 && hook->entities != NULL &&
+        hook->word_return(hook->entities, alert, present)) {
+        returned.text = present;
+        alert = &returned;
+    }
     if (alert->incident.state == INCIDENT_REPORTED &&
         strcmp(kind, "incident") == 0) {
         if (hook->queue != NULL && !incident_is_withheld(alert)) {

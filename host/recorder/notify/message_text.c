@@ -439,7 +439,9 @@ static void word_incident(struct message_draft *draft,
     put_words(&draft->title, subject.name);
     put_words(&draft->body, subject.name);
     put_words(&draft->body,
-              event->is_end && !report.is_far ? " had this problem: " : ": ");
+              skip_start(report.reason, AVAILABLE_TEXT) != NULL ? " is "
+              : event->is_end && !report.is_far ? " had this problem: "
+                                                : ": ");
     if (is_repeat && report.value[0] != '\0') {
         put_present_value(draft, &report, unit);
     }

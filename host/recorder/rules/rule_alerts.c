@@ -428,11 +428,41 @@ static void note_end(struct rule_set *set, struct rule_series *series) {
     }
 }
 
+/* Whether its rule has the same alert by the entity's other route. */
+static bool has_twin_alert(const struct rule_set *set,
+                           const struct rule_series *series) {
+    const struct hook *hook = set->hook;
+    const struct alert_key key = rule_series_key(set, series);
+
+    if (hook->entities == NULL || strstr(key.series, "entity_id=") == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < set->state.series.count; i++) {
+        const struct rule_series *other = &set->state.series.items[i];
+
+        /* One that has missed a recovery must not hide the next alert. */
+        if (other->rule == series->rule &&
+            (other->phase == RULE_FIRING
+                 ? other->since_ms >= series->ended_ms
+                 : other->ended_ms > series->since_ms) &&
+            hook->are_twins(hook->entities, key, rule_series_key(set, other))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void rule_series_set_phase(struct rule_set *set, struct rule_series *series,
                            enum rule_phase phase) {
     const struct alert_key key = rule_series_key(set, series);
     bool was_firing = series->phase == RULE_FIRING;
 
+    if (phase != RULE_PENDING && !was_firing && has_twin_alert(set, series)) {
+        if (phase == RULE_FIRING) {
+            return;
+        }
+        series->ended_ms = series->last_ms;
+    }
     series->rule->counts[series->phase]--;
     series->rule->counts[phase]++;
     series->phase = phase;

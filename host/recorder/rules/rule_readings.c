@@ -51,12 +51,30 @@ static bool is_unusual_dropout(const struct rule_series *series) {
            (series->unknown_s != 0 || is_omitted(series));
 }
 
+static struct entity_status find_entity(const struct rule_set *set,
+                                        const struct rule_series *series) {
+    const struct hook *hook = set->hook;
+
+    return hook->entities != NULL
+               ? hook->find_entity(hook->entities, rule_series_key(set, series))
+               : (struct entity_status){.state = ENTITY_AVAILABLE};
+}
+
 /* Whether Home Assistant has called its entity unavailable for a while. */
 static bool is_unavailable(const struct rule_set *set,
                            const struct rule_series *series) {
-    return set->hook->entities != NULL &&
-           hook_find_entity(set->hook, rule_series_key(set, series)) ==
-               ENTITY_LOST;
+    return find_entity(set, series).state == ENTITY_LOST;
+}
+
+/* For name_device(), because the InfluxDB integration may add tags. */
+static struct rule_subject find_owner(const struct rule_set *set,
+                                      const struct rule_series *series) {
+    const struct entity_status entity = find_entity(set, series);
+    struct rule_subject subject = rule_state_subject(&set->state, series);
+
+    subject.series =
+        entity.state == ENTITY_LOST ? entity.series : subject.series;
+    return subject;
 }
 
 /*
@@ -131,7 +149,7 @@ static void add_audience(struct rule_set *set,
 static void widen_audience(struct rule_set *set,
                            const struct rule_series *series, bool is_outage,
                            struct rule_report *report) {
-    const struct rule_subject own = rule_state_subject(&set->state, series);
+    const struct rule_subject own = find_owner(set, series);
     int64_t latest_s =
         rule_readings_since_s(series) + TOGETHER_S +
         (is_outage ? rule_readings_behaviour(set, series).gap_s : 0);
@@ -154,7 +172,7 @@ static void widen_audience(struct rule_set *set,
             rule_readings_since_s(other) > latest_s) {
             continue;
         }
-        subject = rule_state_subject(&set->state, other);
+        subject = find_owner(set, other);
         name_device(subject.stream, subject.series, name);
         if (is_outage || strcmp(name, device) == 0) {
             add_audience(set, other->rule->setting, report);
@@ -224,8 +242,8 @@ struct rule_report rule_readings_report(struct rule_set *set,
                        rule_number_round(series->rule->setting,
                                          series->probe.doubted, number));
     } else if (is_unavailable(set, series)) {
-        rule_text_copy("; it is " UNAVAILABLE_TEXT, report.remark,
-                       sizeof report.remark);
+        (void)snprintf(report.remark, sizeof report.remark, "; it is %s",
+                       find_entity(set, series).text);
     }
     widen_audience(set, series, false, &report);
     return report;
@@ -244,6 +262,12 @@ void rule_readings_notify(struct rule_set *set, struct rule_series *series,
 
 void rule_readings_end_loss(struct rule_set *set, struct rule_series *series,
                             const char *reason) {
+    series->is_back = series->loss == LOSS_REPORTED && reason == NULL &&
+                      find_entity(set, series).is_flapping;
+    if (series->is_back) {
+        series->unknown_s = 0;
+        return;
+    }
     if (series->loss == LOSS_REPORTED) {
         const struct rule_words words = rule_series_words(set, series);
         struct rule_report report = {REPORT_READINGS_AGAIN, words.rule,
@@ -572,7 +596,7 @@ static void survey_series(struct loss_survey *survey, struct rule_set *set,
     if (series->loss == LOSS_REPORTED) {
         note_report(survey, set, series);
     }
-    subject = rule_state_subject(&set->state, series);
+    subject = find_owner(set, series);
     device = claim_device(survey, subject.stream, subject.series);
     if (device == NULL) {
         return;
@@ -582,7 +606,7 @@ static void survey_series(struct loss_survey *survey, struct rule_set *set,
         rule = series->rule;
     } else if (series->loss == LOSS_REPORTED) {
         device->reported_s = rule_max(device->reported_s, series->lost_s);
-    } else if (!series->probe.is_doubted) {
+    } else if (!series->probe.is_doubted && !is_unavailable(set, series)) {
         rule = find_governor(set, series);
     }
     if (rule != NULL) {
@@ -598,6 +622,7 @@ static void survey_series(struct loss_survey *survey, struct rule_set *set,
 static bool is_covered(struct rule_set *set, const struct device_loss *device,
                        const struct rule_series *series) {
     return series->seen_s <= device->reported_s ||
+           (device->reported_s != 0 && find_entity(set, series).is_flapping) ||
            (device->rule != NULL && series->seen_s <= device->ruled_s &&
             (reaches_targets(set, device->rule, series->rule) ||
              find_governor(set, series) != NULL));
@@ -627,15 +652,17 @@ static unsigned count_shared_reports(const struct loss_survey *survey,
 
 static void report_loss(struct loss_survey *survey, struct rule_set *set,
                         struct rule_series *series, int64_t now_s) {
-    struct rule_subject subject = rule_state_subject(&set->state, series);
+    struct rule_subject subject = find_owner(set, series);
     struct device_loss *device =
         claim_device(survey, subject.stream, subject.series);
+    /* The rule of each such entity reports it, and it needs no time. */
+    const bool is_entity = is_unavailable(set, series);
     /* A device that sends an error code is not part of an outage. */
     int64_t outage_count =
         series->probe.is_doubted
             ? 0
             : rule_max(count_shared_reports(survey, set, series),
-                       set->losses_since_row);
+                       is_entity ? 0 : set->losses_since_row);
 
     if (device == NULL ||
         hook_is_cut_off(set->hook, rule_readings_key(set, series))) {
@@ -648,7 +675,8 @@ static void report_loss(struct loss_survey *survey, struct rule_set *set,
     /* The other series of a device that has returned need time to follow. */
     if ((series->lost_s != 0 &&
          llabs(now_s - rule_max(series->lost_s, set->ready_s)) <
-             rule_max(rule_readings_hold_s(set, series), HOLD_MIN_S)) ||
+             rule_max(is_entity ? 0 : rule_readings_hold_s(set, series),
+                      HOLD_MIN_S)) ||
         !event_limit_take(&set->loss_quota, RECORDER_EVENTS_MAX, now_s)) {
         return;
     }
@@ -660,7 +688,7 @@ static void report_loss(struct loss_survey *survey, struct rule_set *set,
     rule_readings_list(set, series);
     rule_readings_notify(set, series,
                          outage_count + 1 == IN_OUTAGE_MAX ? OUTAGE_REMARK
-                         : device->count > 1
+                         : device->count > 1 && !is_entity
                              ? "; other checks of this device have none either"
                              : "");
 }
@@ -674,12 +702,21 @@ void rule_readings_check(struct rule_set *set, int64_t now_s) {
     for (size_t i = 0; i < count; i++) {
         struct rule_series *series = &all[i];
 
+        if (series->rule != NULL && series->is_back && series->unknown_s == 0 &&
+            find_entity(set, series).state == ENTITY_AVAILABLE) {
+            rule_readings_end_loss(set, series, NULL);
+        }
         if (series->rule != NULL && series->loss == LOSS_NONE &&
             !series->rule->setting->is_no_data &&
             has_lost_readings(set, series, now_s)) {
             series->loss = LOSS_UNREPORTED;
             series->rule->lost_count++;
             rule_state_touch(&set->state, series);
+        }
+        /* The InfluxDB integration's last row is only the last change. */
+        if (series->rule != NULL && series->loss == LOSS_UNREPORTED &&
+            series->unknown_s == 0 && is_unavailable(set, series)) {
+            series->unknown_s = find_entity(set, series).since_s;
         }
         /* Saving it with the row would cost a sync for each null. */
         if (series->unknown_s != 0 && !series->is_unknown_saved &&
@@ -772,8 +809,7 @@ bool rule_readings_cover_incident(const struct rule_set *set,
                  : llabs(series->last_ms / 1000 - incident->start_s) <=
                        rule_max(rule_readings_behaviour(set, series).gap_s,
                                 UNKNOWN_MAX_S)) &&
-            is_same_device(set, rule_state_subject(&set->state, series),
-                           &incident->key)) {
+            is_same_device(set, find_owner(set, series), &incident->key)) {
             return true;
         }
     }

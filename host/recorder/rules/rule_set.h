@@ -97,7 +97,8 @@ struct rule_series {
     bool is_withheld;    /* it began to fire by late rows */
     bool is_changed;
     bool is_unknown_saved;
-    bool has_unknowns;     /* several since the last sample */
+    bool is_back;      /* but its entity flaps, so its loss has not ended yet */
+    bool has_unknowns; /* several since the last sample */
     bool follows_unknowns; /* several before it */
     uint8_t present_rows;  /* of its device, with this field among others */
     uint8_t absent_rows;   /* since then */

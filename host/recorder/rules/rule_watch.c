@@ -9,6 +9,7 @@
 #include "rule_gate_private.h"
 #include "settings.h"
 #include "unprotected.h"
+#include "value_math.h"
 #include "wall_clock.h"
 
 #define PREFIX         "rule:"
@@ -202,22 +203,36 @@ void rule_watch_open(struct rule_set *set, struct hook *hook) {
     unprotected_visit(hook, PREFIX, restore_alert, &review);
 }
 
-/* ---- one ID in several domains ------------------------------------------ */
+/* ---- one ID or class in several domains --------------------------------- */
 
-/* A wildcard, or any tag `domain`, shows that the choice is deliberate. */
-static bool means_one_entity(const struct series_selector *selector) {
-    bool has_id = false;
+/*
+ * The tag that is meant to have one domain; or NULL. A wildcard, or any tag
+ * `domain`, shows that the choice is deliberate.
+ */
+static const char *find_narrow_tag(const struct rule_setting *setting) {
+    const struct series_selector *selector = &setting->selector;
+    /* A word such as `jammed` tells the domains of a class apart. */
+    const bool seeks_word = !setting->is_no_data &&
+                            setting->comparison->orders == RULE_EQUAL &&
+                            !value_is_number(&setting->limit);
+    const char *found = NULL;
 
     for (size_t i = 0; i < selector->tag_count; i++) {
         const struct selector_tag *tag = &selector->tags[i];
 
         if (qres_cell_is(tag->name, "domain")) {
-            return false;
+            return NULL;
         }
-        has_id |= qres_cell_is(tag->name, "entity_id") && !tag->is_negated &&
-                  strchr(tag->pattern, PATTERN_ANY) == NULL;
+        if (tag->is_negated || strchr(tag->pattern, PATTERN_ANY) != NULL) {
+            continue;
+        }
+        if (qres_cell_is(tag->name, "entity_id")) {
+            found = "entity_id";
+        } else if (tag->is_class && !seeks_word && found == NULL) {
+            found = "device_class";
+        }
     }
-    return has_id;
+    return found;
 }
 
 static void survey_domains(struct rule_set *set) {
@@ -233,7 +248,7 @@ static void survey_domains(struct rule_set *set) {
         struct qres_cell domain;
 
         if (rule == NULL || rule->domains[1][0] != '\0' ||
-            !means_one_entity(&rule->setting->selector)) {
+            find_narrow_tag(rule->setting) == NULL) {
             continue;
         }
         domain = series_key_value(
@@ -259,10 +274,11 @@ const char *rule_find_warning(const struct rule *rule,
     }
     (void)snprintf(
         out, HOOK_TEXT_SIZE,
-        "%s exists in both %s and %s; add domain=%s or domain=%s to "
+        "%s %s%s exists in both %s and %s; add domain=%s or domain=%s to "
         "the tags, or domain=* to keep all",
-        rule->first != NULL ? "the entity_id after \"and\"" : "its entity_id",
-        rule->domains[0], rule->domains[1], rule->domains[0], rule->domains[1]);
+        rule->first != NULL ? "the" : "its", find_narrow_tag(rule->setting),
+        rule->first != NULL ? " after \"and\"" : "", rule->domains[0],
+        rule->domains[1], rule->domains[0], rule->domains[1]);
     return out;
 }
 

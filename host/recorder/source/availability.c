@@ -18,18 +18,28 @@
 #define RULE_LEAD_S  30  /* so that a rule's report can cover the incident */
 #define TOGETHER_S   240 /* between entities that share a notification */
 #define SKEW_S       60  /* between Home Assistant's clock and the recorder's */
+#define UNKNOWN_S    3600 /* outlasts the first reading after a restart */
+#define RETURN_S     120  /* a shorter one does not restart the wait */
+#define SETTLE_S     60   /* from its last failure until an entity is lost */
 #define CHECK_S      10
 #define NO_GROUP     1
+#define LEFT_BEHIND  (-1) /* by its group, so it awaits another report */
 #define OTHERS_NAMED 3
 #define VALUE_SIZE   41
 #define ENTITY_MAX   20000
 
 struct entity {
     struct source *source;
-    int64_t since_s; /* it is unavailable; or 0 */
-    int64_t due_s;   /* when its wait ended; or 0 */
-    int64_t group_s; /* when its group was reported; NO_GROUP; or 0: not yet */
-    int64_t wait_s;  /* 0: forever */
+    int64_t since_s;  /* it is unavailable; or 0 */
+    int64_t due_s;    /* when its wait ended; or 0 */
+    int64_t group_s;  /* when its group was reported; one of the above; or 0 */
+    int64_t wait_s;   /* 0: forever */
+    int64_t failed_s; /* the last time; later than `since_s` if it flaps */
+    int64_t former_s; /* `since_s` before its return */
+    int64_t brief_s;  /* until when that return counts as brief */
+    bool has_flapped; /* in its last outage */
+    bool is_unknown;  /* its last payload was `unknown` */
+    bool can_rest;    /* it was `unknown` for long before its first value */
     bool is_exempt;
     bool is_outdated; /* the broker retains `unavailable`, but it is back */
     char value[VALUE_SIZE]; /* the last known one */
@@ -79,6 +89,7 @@ static void init_entity(struct availability *all, struct entity *entity,
                         wall_clock_s());
     } else if (alert != NULL) { /* a crash may have lost the file */
         entity->since_s = entity->due_s = alert->start_s;
+        entity->failed_s = alert->raised_s;
         entity->group_s = NO_GROUP;
     }
 }
@@ -121,8 +132,12 @@ static bool has_tags_of(const char *label, const char *own) {
     return tag != NULL;
 }
 
-enum entity_state availability_find(const struct availability *all,
-                                    struct alert_key key) {
+static const char *word_state(const struct entity *entity) {
+    return entity->is_unknown ? NO_VALUE_TEXT : UNAVAILABLE_TEXT;
+}
+
+struct entity_status availability_find(const struct availability *all,
+                                       struct alert_key key) {
     const struct source *source =
         all->entities.count != 0 && strstr(key.series, "entity_id=") != NULL
             ? source_set_find(all->set, key.stream)
@@ -132,36 +147,108 @@ enum entity_state availability_find(const struct availability *all,
         const struct entity *each = &all->entities.items[i];
 
         /* Another MQTT stream may be that of a second Home Assistant. */
-        if (each->since_s != 0 &&
+        if ((each->since_s != 0 ||
+             (each->has_flapped && wall_clock_s() < each->brief_s)) &&
             (each->source == source || source->type != &topic_source) &&
             has_tags_of(key.series, key_of(all, each).series)) {
-            return each->due_s != 0 ? ENTITY_LOST : ENTITY_UNAVAILABLE;
+            return (struct entity_status){
+                each->since_s == 0 ? ENTITY_AVAILABLE
+                : each->due_s != 0 ? ENTITY_LOST
+                                   : ENTITY_UNAVAILABLE,
+                each->since_s, key_of(all, each).series, word_state(each),
+                each->has_flapped};
         }
     }
-    return ENTITY_AVAILABLE;
+    return (struct entity_status){.state = ENTITY_AVAILABLE};
+}
+
+static bool is_topic_stream(const struct availability *all, const char *name) {
+    const struct source *source = source_set_find(all->set, name);
+
+    return source != NULL && source->type == &topic_source;
+}
+
+bool availability_are_twins(const struct availability *all, struct alert_key a,
+                            struct alert_key b) {
+    if (all->entities.count == 0 ||
+        strncmp(a.series, b.series, strcspn(a.series, "{") + 1) != 0) {
+        return false;
+    }
+    return is_topic_stream(all, a.stream)
+               ? has_tags_of(b.series, a.series) &&
+                     strstr(a.series, "entity_id=") != NULL &&
+                     !is_topic_stream(all, b.stream)
+               : is_topic_stream(all, b.stream) &&
+                     availability_are_twins(all, b, a);
 }
 
 /* ---- alerts ------------------------------------------------------------- */
+
+/* Appends any value after `words`. */
+static void append_value(const struct availability *all,
+                         const struct entity *entity, const char *words,
+                         char text[ALERT_TEXT_SIZE]) {
+    const struct alert_key key = key_of(all, entity);
+    struct display_name name;
+    const char *word;
+
+    display_name_find(&all->set->config.hook->names, key.stream, key.series,
+                      &name);
+    word = display_name_state(&name, entity->value);
+    if (entity->value[0] != '\0') {
+        (void)snprintf(strchr(text, '\0'), ALERT_TEXT_SIZE - strlen(text),
+                       "%s%s%s%s", words, word != NULL ? word : entity->value,
+                       name.unit[0] != '\0' ? " " : "", name.unit);
+    }
+}
+
+bool availability_word_return(const struct availability *all,
+                              const struct alert *incident,
+                              char out[ALERT_TEXT_SIZE]) {
+    struct incident_report report;
+    const struct entity *entity;
+    uint32_t number;
+
+    incident_describe(incident, &report);
+    number = name_table_find(
+        &all->ids,
+        qres_cell_of(STATE_PATH("%s\t%s%s", incident->key.stream, report.column,
+                                incident->key.series)));
+    entity = number != NAME_NONE ? &all->entities.items[number] : NULL;
+    if (entity == NULL || entity->since_s != 0 || !report.is_outage) {
+        return false;
+    }
+    (void)snprintf(out, ALERT_TEXT_SIZE, "%.100s: " AVAILABLE_TEXT,
+                   report.column);
+    if (!entity->is_unknown && !entity->is_outdated) {
+        append_value(all, entity, ": ", out);
+    }
+    return true;
+}
+
+/* Whether its alert has, or will have, a notification of its own. */
+static bool is_leader(const struct availability *all,
+                      const struct entity *entity) {
+    const struct alert *alert = find_alert(all, key_of(all, entity));
+
+    return alert != NULL && find_role(all, alert) == OUTAGE_LEADER;
+}
 
 static void raise_alert(struct availability *all, struct entity *entity,
                         enum outage_role role, const char *advice) {
     struct hook *hook = all->set->config.hook;
     const struct alert_key key = key_of(all, entity);
     bool is_new = find_alert(all, key) == NULL;
-    struct display_name name;
     char text[ALERT_TEXT_SIZE];
-    const char *word;
 
-    display_name_find(&hook->names, key.stream, key.series, &name);
-    word = display_name_state(&name, entity->value);
-    if (entity->value[0] == '\0') {
-        name.unit[0] = '\0';
-    }
-    (void)snprintf(text, sizeof text, UNAVAILABLE_TEXT "%s%s%s%s; %s",
-                   entity->value[0] != '\0' ? ", last value " : "",
-                   word != NULL ? word : entity->value,
-                   name.unit[0] != '\0' ? " " : "", name.unit, advice);
+    (void)snprintf(text, sizeof text, "%s", word_state(entity));
+    append_value(all, entity, ", last value ", text);
+    (void)snprintf(strchr(text, '\0'), sizeof text - strlen(text), "; %s",
+                   advice);
     alert_store_raise(&hook->alerts, key, entity->since_s, text);
+    if (entity->group_s == LEFT_BEHIND && is_leader(all, entity)) {
+        incident_worsen(&hook->alerts, find_alert(all, key));
+    }
     incident_set_role(&hook->alerts, key, role);
     entity->group_s = NO_GROUP;
     entity->due_s = wall_clock_s();
@@ -173,12 +260,20 @@ static void raise_alert(struct availability *all, struct entity *entity,
     }
 }
 
+/* When a hub returns, its entities get time to follow the first one. */
+static void leave_behind(struct entity *entity, int64_t now_s) {
+    entity->group_s = LEFT_BEHIND;
+    entity->due_s = now_s + TOGETHER_S;
+}
+
 static void end_outage(struct availability *all, struct entity *entity) {
     struct hook *hook = all->set->config.hook;
     const struct alert_key key = key_of(all, entity);
     const struct alert *alert = find_alert(all, key);
     bool was_sent = alert != NULL && find_role(all, alert) != OUTAGE_MUTED;
-    int64_t now_s = wall_clock_s();
+    const int64_t now_s = wall_clock_s();
+    const int64_t away_s = now_s - entity->failed_s;
+    const int64_t group_s = entity->group_s;
 
     alert_store_end(&hook->alerts, key, now_s);
     if (was_sent &&
@@ -186,19 +281,48 @@ static void end_outage(struct availability *all, struct entity *entity) {
                           EVENT_BACK, now_s)) {
         hook_alert(hook, "back", key, "%s is available again", key.series);
     }
+    for (size_t i = 0; group_s > NO_GROUP && i < all->entities.count; i++) {
+        if (all->entities.items[i].group_s == group_s) {
+            leave_behind(&all->entities.items[i], now_s);
+        }
+    }
+    entity->former_s = entity->since_s;
+    entity->brief_s = now_s + (away_s < RETURN_S ? away_s : RETURN_S);
     entity->since_s = entity->due_s = entity->group_s = 0;
     all->has_changed = true;
 }
 
 static bool awaits_report(const struct entity *entity) {
-    return entity->since_s != 0 && entity->group_s == 0 && !entity->is_exempt;
+    return entity->since_s != 0 && entity->group_s <= 0 && !entity->is_exempt;
+}
+
+/* Whether a rule has reported it. */
+static bool is_ruled(const struct availability *all,
+                     const struct entity *entity) {
+    const struct hook *hook = all->set->config.hook;
+    struct alert alert = {key_of(all, entity), .text = UNAVAILABLE_ADVICE};
+
+    alert.key.series = incident_find_device(alert.key.series);
+    return hook->rules != NULL && hook->is_redundant(hook->rules, &alert);
+}
+
+static bool joins_group(const struct availability *all,
+                        const struct entity *entity,
+                        const struct entity *leader, int64_t now_s) {
+    return entity != leader && awaits_report(entity) &&
+           entity->group_s == leader->group_s &&
+           (entity->due_s != 0 ||
+            (entity->wait_s == WAIT_S && !entity->is_unknown &&
+             now_s - entity->since_s >= TOGETHER_S)) &&
+           !is_leader(all, entity) && !is_ruled(all, entity);
 }
 
 /* Silencing one entity must not hide the others. */
 static void report_group(struct availability *all, struct entity *leader,
                          int64_t now_s) {
     struct hook *hook = all->set->config.hook;
-    bool is_alone = hook_is_silenced(hook, key_of(all, leader));
+    bool is_alone =
+        hook_is_silenced(hook, key_of(all, leader)) || is_ruled(all, leader);
     char advice[ALERT_TEXT_SIZE] = "check the hub or integration, because "
                                    "other entities are too: ";
     size_t count = 0;
@@ -209,9 +333,7 @@ static void report_group(struct availability *all, struct entity *leader,
         size_t size = strlen(advice);
         struct display_name name;
 
-        if (each == leader || !awaits_report(each) ||
-            (each->due_s == 0 &&
-             (each->wait_s != WAIT_S || now_s - each->since_s < TOGETHER_S))) {
+        if (!joins_group(all, each, leader, now_s)) {
             continue;
         }
         if (count++ < OTHERS_NAMED) {
@@ -242,11 +364,8 @@ static bool has_lost_leader(const struct availability *all,
     for (size_t i = 0; member->group_s != NO_GROUP && i < all->entities.count;
          i++) {
         const struct entity *each = &all->entities.items[i];
-        const struct alert *alert = each->group_s == member->group_s
-                                        ? find_alert(all, key_of(all, each))
-                                        : NULL;
 
-        if (alert != NULL && find_role(all, alert) == OUTAGE_LEADER) {
+        if (each->group_s == member->group_s && is_leader(all, each)) {
             return false;
         }
     }
@@ -264,28 +383,58 @@ static void keep_value(struct entity *entity, struct qres_cell state) {
     entity->value[size] = '\0';
 }
 
+/* Many other sensors rest in `unknown`, as an idle washer's remaining time. */
+static bool needs_value(const struct availability *all,
+                        const struct entity *entity) {
+    const struct alert_key key = key_of(all, entity);
+    struct display_name name;
+
+    display_name_find(&all->set->config.hook->names, key.stream, key.series,
+                      &name);
+    return entity->value[0] != '\0' && !entity->can_rest &&
+           has_tags_of(key.series, "{domain=sensor}") &&
+           (strcmp(name.device_class, "temperature") == 0 ||
+            strcmp(name.device_class, "humidity") == 0);
+}
+
 void availability_note(struct availability *all, struct source *source,
                        struct qres_cell field, struct qres_cell key,
                        struct qres_cell state, bool is_retained) {
     char label[SERIES_LABEL_SIZE];
     struct entity *entity;
     struct alert_key device;
+    const int64_t now_s = wall_clock_s();
+    const bool is_unknown = qres_cell_is(state, "unknown");
+    bool was_unknown;
 
     (void)series_name_label(field, key, label);
     entity = all->set != NULL ? claim_entity(all, source, label) : NULL;
     if (entity == NULL) {
         return;
     }
-    if (!qres_cell_is(state, "unavailable")) {
+    was_unknown = entity->is_unknown;
+    entity->is_unknown = is_unknown;
+    if (is_unknown ? !needs_value(all, entity)
+                   : !qres_cell_is(state, "unavailable")) {
         if (entity->since_s != 0 || entity->is_outdated) {
             end_outage(all, entity);
         }
         entity->is_outdated = false;
-        if (!qres_cell_is(state, "unknown")) {
+        if (!is_unknown) {
+            entity->can_rest |= was_unknown && entity->value[0] == '\0' &&
+                                now_s - entity->failed_s >= UNKNOWN_S;
             keep_value(entity, state);
+        } else if (!was_unknown) {
+            entity->failed_s = now_s;
         }
+    } else if (was_unknown && !is_unknown && entity->since_s != 0 &&
+               entity->due_s == 0) { /* the shorter wait starts now */
+        entity->since_s = entity->failed_s = now_s;
+        all->has_changed = true;
     } else if (entity->since_s == 0 && !(is_retained && entity->is_outdated)) {
-        entity->since_s = wall_clock_s();
+        entity->has_flapped = now_s < entity->brief_s && entity->former_s != 0;
+        entity->since_s = entity->has_flapped ? entity->former_s : now_s;
+        entity->failed_s = now_s;
         entity->is_outdated = false;
         all->has_changed = true;
         /* This message is about to end an offline alert, but is no recovery. */
@@ -318,7 +467,7 @@ static void compare_routes(struct availability *all, struct entity *entity) {
         }
         for (uint32_t k = 0; k < silence->entries.count; k++) {
             const struct silence_entry *entry = &silence->entries.items[k];
-            bool is_newer = entry->cadence.newest_s > entity->since_s + SKEW_S;
+            bool is_newer = entry->cadence.newest_s > entity->failed_s + SKEW_S;
 
             if ((!is_newer &&
                  (!entry->is_silent || entry->watch.role != OUTAGE_LEADER)) ||
@@ -340,18 +489,22 @@ static void compare_routes(struct availability *all, struct entity *entity) {
 
 static void check_entity(struct availability *all, struct entity *entity,
                          int64_t now_s) {
-    if (entity->since_s > now_s) { /* the clock was set back */
-        entity->since_s = now_s;
+    const int64_t wait_s = entity->is_unknown && entity->wait_s == WAIT_S
+                               ? UNKNOWN_S
+                               : entity->wait_s;
+
+    if (entity->failed_s > now_s) { /* the clock was set back */
+        entity->since_s = entity->failed_s = now_s;
     }
     if (entity->due_s > now_s + TOGETHER_S ||
-        (entity->due_s == 0 && entity->wait_s != 0 &&
-         now_s - entity->since_s >= entity->wait_s)) {
+        (entity->due_s == 0 && wait_s != 0 &&
+         now_s - entity->since_s >= wait_s &&
+         (entity->failed_s == entity->since_s ||
+          now_s - entity->failed_s >= SETTLE_S))) {
         entity->due_s = now_s;
     }
-    /* When a hub returns, its entities get time to follow the first one. */
-    if (entity->group_s != 0 && has_lost_leader(all, entity)) {
-        entity->group_s = 0;
-        entity->due_s = now_s + TOGETHER_S;
+    if (entity->group_s > 0 && has_lost_leader(all, entity)) {
+        leave_behind(entity, now_s);
     }
 }
 
@@ -366,12 +519,16 @@ static void check_entities(struct availability *all, int64_t now_s) {
             check_entity(all, each, now_s);
         }
     }
-    for (size_t i = 0; i < all->entities.count; i++) {
-        struct entity *each = &all->entities.items[i];
+    /* The first pass lets a leader keep the rest of its group. */
+    for (int pass = 0; pass < 2; pass++) {
+        for (size_t i = 0; i < all->entities.count; i++) {
+            struct entity *each = &all->entities.items[i];
 
-        if (awaits_report(each) && each->due_s != 0 &&
-            now_s - each->due_s >= RULE_LEAD_S) {
-            report_group(all, each, now_s);
+            if (awaits_report(each) && each->due_s != 0 &&
+                now_s - each->due_s >= RULE_LEAD_S &&
+                (pass != 0 || is_leader(all, each))) {
+                report_group(all, each, now_s);
+            }
         }
     }
 }
@@ -385,7 +542,8 @@ static int format_file(struct availability *all) {
 
         if (each->since_s != 0 || each->is_outdated) {
             RETURN_IF_ERROR(state_file_print(
-                &all->file, "%lld\t%lld\t%s\t%s\n", (long long)each->since_s,
+                &all->file, "%lld,%lld\t%lld\t%s\t%s\n",
+                (long long)each->since_s, (long long)each->failed_s,
                 (long long)each->group_s, each->value,
                 (const char *)name_table_at(&all->ids, i).text));
         }
@@ -411,14 +569,22 @@ static void restore_entity(struct availability *all, char *line) {
             (struct alert_key){ALERT_SILENT, fields[3], fields[4], 0},
             wall_clock_s());
     } else if ((entity = claim_entity(all, source, fields[4])) != NULL) {
-        int64_t group_s = strtoll(fields[1], NULL, 10);
+        const int64_t group_s = strtoll(fields[1], NULL, 10);
+        const char *comma = strchr(fields[0], ',');
+        const int64_t failed_s =
+            comma != NULL ? strtoll(comma + 1, NULL, 10) : 0;
 
         keep_value(entity, qres_cell_of(fields[2]));
         entity->since_s = since_s != 0 ? since_s : entity->since_s;
+        if (since_s != 0) {
+            entity->failed_s =
+                failed_s > since_s && failed_s <= ALERT_TIME_MAX_S ? failed_s
+                                                                   : since_s;
+        }
         entity->is_outdated = entity->since_s == 0;
         if (group_s != 0 && since_s != 0 && !entity->is_exempt) {
             entity->due_s = since_s;
-            entity->group_s = group_s;
+            entity->group_s = group_s < 0 ? LEFT_BEHIND : group_s;
         }
     }
 }

@@ -39,8 +39,15 @@ void availability_note(struct availability *all, struct source *source,
                        struct qres_cell field, struct qres_cell key,
                        struct qres_cell state, bool is_retained);
 /* For a device or series in any stream. The key's kind does not matter. */
-enum entity_state availability_find(const struct availability *all,
-                                    struct alert_key key);
+struct entity_status availability_find(const struct availability *all,
+                                       struct alert_key key);
+/* Whether they are one series of an entity, in statestream and elsewhere. */
+bool availability_are_twins(const struct availability *all, struct alert_key a,
+                            struct alert_key b);
+/* The present text for an incident, unless that is of no returned entity. */
+bool availability_word_return(const struct availability *all,
+                              const struct alert *incident,
+                              char out[ALERT_TEXT_SIZE]);
 /* Once a second. `connected_s` is the age of the connection to the broker. */
 void availability_tick(struct availability *all, int64_t connected_s);
 /* Call it after the loop has ended. */

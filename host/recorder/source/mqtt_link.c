@@ -233,6 +233,8 @@ static bool open_session(struct mqtt_link *link) {
                           STATE_PATH("%s.entities", link->session.prefix));
         config->hook->entities = &link->entities;
         config->hook->find_entity = availability_find;
+        config->hook->are_twins = availability_are_twins;
+        config->hook->word_return = availability_word_return;
     }
     mqtt_target_begin_payload(link->session.client_id, &json);
     link->signature_size = json.size;
@@ -279,7 +281,7 @@ static bool is_cut_off(const struct mqtt_link *link, struct alert_key key) {
     const struct source *source = source_set_find(link->set, key.stream);
 
     /* An entity that is still unavailable has no need to connect again. */
-    if (availability_find(&link->entities, key) == ENTITY_LOST) {
+    if (availability_find(&link->entities, key).state == ENTITY_LOST) {
         return false;
     }
     return source != NULL &&
