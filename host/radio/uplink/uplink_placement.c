@@ -298,14 +298,42 @@ static bool fills_gap(const struct candidate *candidate) {
                        UPLINK_DELAYED));
 }
 
+/* From the reference of the selected position to the sender's newest row. */
+static double elapsed_rows(const struct candidate *candidate) {
+    const struct uplink_entry *entry = candidate->entry;
+
+    return (double)(candidate->fit.row + entry->count - 1 + entry->age -
+                    uplink_sent_row(candidate->fit.reference));
+}
+
+/* The distance of its arrival from the predicted one, in periods. */
+static double arrival_error(const struct candidate *candidate) {
+    return fabs((double)(candidate->entry->arrival_ns -
+                         candidate->fit.reference->arrival_ns) /
+                    candidate->boot.period_ns -
+                elapsed_rows(candidate));
+}
+
+/* Whether it would be on time at another position with its short row number. */
+static bool could_have_wrapped(const struct candidate *candidate) {
+    double modulus =
+        (double)uplink_row_modulus(candidate->entry, candidate->fit.reference);
+    double error = arrival_error(candidate);
+
+    return error > modulus / 2 &&
+           fabs(remainder(error, modulus)) <= 1 + error / 100;
+}
+
 /* For the result of fit_by_numbers(). */
 static bool is_enough(const struct candidate *candidate) {
     const struct uplink_entry *entry = candidate->entry;
     const struct uplink_entry *tail = uplink_boot_tail(&candidate->boot);
 
     if (is_tail(candidate) && candidate->has_times &&
-        (double)(tail->arrival_ns - entry->arrival_ns) >
-            UPLINK_DELAY_FRAMES_MAX * tail->count * candidate->boot.period_ns) {
+        ((double)(tail->arrival_ns - entry->arrival_ns) >
+             UPLINK_DELAY_FRAMES_MAX * tail->count *
+                 candidate->boot.period_ns ||
+         (entry->order < tail->order && could_have_wrapped(candidate)))) {
         return false; /* it was held until the numbers came round to it */
     }
     if (candidate->could_be_reboot && is_tail(candidate) &&
@@ -449,22 +477,6 @@ static enum verdict judge_delayed(struct candidate *candidate) {
                                                                    : HOLD;
 }
 
-/* From the reference of the selected position to the sender's newest row. */
-static double elapsed_rows(const struct candidate *candidate) {
-    const struct uplink_entry *entry = candidate->entry;
-
-    return (double)(candidate->fit.row + entry->count - 1 + entry->age -
-                    uplink_sent_row(candidate->fit.reference));
-}
-
-/* The distance of its arrival from the predicted one, in periods. */
-static double arrival_error(const struct candidate *candidate) {
-    return fabs((double)(candidate->entry->arrival_ns -
-                         candidate->fit.reference->arrival_ns) /
-                    candidate->boot.period_ns -
-                elapsed_rows(candidate));
-}
-
 /* Whether a wrong time of arrival explains it better than a long gap does. */
 static bool could_be_misdated(const struct candidate *candidate) {
     double rows = elapsed_rows(candidate);
@@ -516,7 +528,10 @@ static enum verdict judge(struct candidate *candidate) {
     delayed_count =
         candidate->has_times ? find_boots(candidate, uplink_fit_delayed, 2) : 0;
     if (delayed_count != 0 && !candidate->could_be_reboot) {
-        return delayed_count > 1 ? HOLD : judge_delayed(candidate);
+        return delayed_count > 1 || (candidate->fit.distance != 0 &&
+                                     could_have_wrapped(candidate))
+                   ? HOLD
+                   : judge_delayed(candidate);
     }
     if (fit_by_numbers(candidate)) {
         if (is_enough(candidate)) {
