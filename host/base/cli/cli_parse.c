@@ -9,6 +9,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "base_platform.h"
 
@@ -90,7 +91,7 @@ static bool store_choice(struct cli_line *line, const struct cli_option *option,
 
     for (at = option->choices; *at != '\0'; at = cli_choice_next(at)) {
         if ((size_t)cli_choice_size(at) == size &&
-            memcmp(at, text, size) == 0) {
+            strncasecmp(at, text, size) == 0) {
             *field = (uint32_t)strtoul(at + size + 1, NULL, 10);
             return true;
         }

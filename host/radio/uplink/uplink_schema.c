@@ -101,10 +101,11 @@ static int read_options(const char **at, const char *entry,
     if (skip_text(at, ":silence:")) {
         schema->silence_ns = read_period_ns(at);
         if (schema->silence_ns < schema->period_ns ||
-            schema->silence_ns > PERIOD_MAX_NS) {
+            schema->silence_ns > PERIOD_MAX_NS ||
+            !(**at == ':' || ends_entry(*at))) {
             return refuse(fault, entry,
-                          "expected a silence from the period to 31d, as in "
-                          "60s:silence:1h");
+                          "expected a silence from the period to 31d: one "
+                          "number with a unit, as in 60s:silence:90m");
         }
     }
     return ends_entry(*at)
