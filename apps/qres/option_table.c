@@ -374,10 +374,10 @@ static const struct cli_option option_table[] = {
      "(default: what the schema's :silence allows, or 255; a proposed schema "
      "gets twice the sample's longest silence)",
      FIELD(uplink.wait), KNOWN_BY(UPLINK), 0, OPTION_NUMBER},
-    /* The values are sets of PLANNER_RATE_SF12 and PLANNER_RATE_SF10. */
+    /* The values are sets of PLANNER_RATE_* flags. */
     {"region", "REGION",
-     "none=0 eu868=1 eu433=1 in865=1 kr920=1 us915=2 au915=3 as923=3 any=3",
-     "LoRaWAN region, whose slowest data rate the schema must allow for: "
+     "none=0 eu868=5 eu433=5 in865=1 kr920=1 us915=2 au915=3 as923=7 any=7",
+     "the LoRaWAN region, whose slowest data rate and duty cycle apply: "
      "eu868, eu433, in865, kr920, us915, au915, as923 or any; none for a link "
      "with a fixed payload and no duty cycle (default: any for plan, none for "
      "send)",

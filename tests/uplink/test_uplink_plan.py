@@ -254,12 +254,13 @@ def thin_margins_are_reported_when_quiet(_):
         assert done.stdout == ""
         return done.stderr
 
-    assert "are split" in warning(WEATHER)
+    assert "are split" in (text := warning(WEATHER))
+    assert "takes 2 packets, so 19 % of such rows are lost" in text
     assert "are dropped, so plan with --split yes" in warning(f"{WEATHER} --split no")
     assert "can lower the payload" in warning("--columns 1,2,5,12 --split no")
     assert warning("--columns 1,2,5,12 --split no --region eu868") == ""
     assert warning("--columns 1,2,5,12") == ""
-    assert "falls behind" in warning(f"{WEATHER} --period 1m --region eu868")
+    assert "cannot keep up at SF12" in warning(f"{WEATHER} --period 1m --region eu868")
 
 
 def the_region_decides_and_options_override(_):
@@ -290,11 +291,63 @@ def send_keeps_the_stated_silence(_):
     done = uplink(
         "plan", "-q --loss 0 --region eu868 --period 1s --columns 1 --json", JENA
     )
-    assert done.stderr.count("warning") == 1 and "falls behind" in done.stderr
+    assert done.stderr.count("warning") == 1 and "cannot keep up at SF12" in done.stderr
     schema = re.sub(r":silence:\S+", ":silence:1m", json.loads(done.stdout)["schema"])
     assert (
         "check --region" in uplink("plan", "-q --loss 0 --schema", schema, JENA).stderr
     )
+
+
+def an_overloaded_radio_is_reported(directory):
+    """The planner and `send` predict what the firmware drops."""
+    options = "--columns 1,2,5,12 --period 10s --loss 0 --region"
+    plan = partial(uplink, "plan", f"-q {options}")
+    assert plan("us915", JENA, "--period", "1m").stderr == ""
+    assert "can impose" in plan("eu868", JENA, "--payload", "115").stderr
+    assert "cannot report" in plan("eu868", JENA, "--split", "no").stderr
+    planned = re.search(r"allows 864 s.* drops (\S+) %", plan("eu868", JENA).stderr)
+    firmware = Firmware(directory, f"{options} eu868")
+    schema, rows = firmware.plan["schema"], weather()[:2700]
+    assert ":split" in schema
+    lines = [
+        f"{firmware.time_of(now)} a {packet}\n"
+        for now, packet in firmware.send(rows, itertools.repeat((51, 28)))
+    ]
+    arrived = uplink("decode", "--schema", schema, text="".join(lines), status=None)
+    table = as_table([[value / 100 for value in row] for row in rows])
+    sent = uplink("send", "- --region eu868 --schema", schema, text=table, status=1)
+    for share in (
+        1 - arrived.stdout.count("\n") / len(rows),
+        int(re.search(r"SF12: (\d+)", sent.stderr)[1]) / len(rows),
+    ):
+        assert abs(share - float(planned[1]) / 100) < 0.06, (share, planned)
+
+
+def short_frames_among_long_ones_keep_their_times(_):
+    """Their row numbers wrap within the rows of a few long frames."""
+    generator = random.Random(3)
+    rows = [
+        [x * (i % 700 < 80) for x in (i, *(generator.randrange(10**6) for _ in "ab"))]
+        for i in range(14000)
+    ]
+    times = [f"{START + timedelta(minutes=i):%FT%TZ}" for i in range(len(rows))]
+    table = "time,c0,c1,c2\n" + "".join(
+        f"{time},{a},{b},{c}\n" for time, (a, b, c) in zip(times, rows)
+    )
+    for seed in 5, 14, 26, 31, 33:
+        options = f"- --loss 0.4 --burst 4 --seed {seed} --schema"
+        frames = uplink("send", options, "1m c0 c1 c2", text=table).stdout
+        done = uplink("decode", "--schema", "1m c0 c1 c2", text=frames, status=None)
+        found = list(csv.reader(done.stdout.splitlines()[1:]))
+        assert len(found) > len(rows) / 4
+        for time, _, index, *_ in found:
+            assert index == "0" or time == times[int(index)], seed
+
+
+def a_silence_has_one_unit(_):
+    for text in "1h30m", "90":
+        done = uplink("plan", "--schema", f"1m:silence:{text} x", JENA, status=2)
+        assert "one number with a unit" in done.stderr
 
 
 def cases():
@@ -309,7 +362,8 @@ def cases():
         ("--period 60s --region none --bound 50", [(51, 0)]),
         ("--period 60s --region none --payload 11", [(11, 0)]),
         ("--period 60s --region eu868 --wait 0 --parity 1", [slow, fast]),
-        ("--period 10m --region us915 --wait 0 --parity 1", [small, fast]),
+        ("--period 10m --region as923 --wait 0 --parity 1", [small, fast]),
+        ("--period 10m --region US915 --wait 2 --parity 1", [(11, 0), (51, 0)]),
         ("--period 60s --wait 60 --bound 50 --parity 3", [slow, small, fast]),
         ("--period 10s --wait 5 --parity 1", [slow, small, fast]),
     ]:
@@ -333,6 +387,9 @@ def cases():
         thin_margins_are_reported_when_quiet,
         send_keeps_the_stated_silence,
         the_region_decides_and_options_override,
+        an_overloaded_radio_is_reported,
+        short_frames_among_long_ones_keep_their_times,
+        a_silence_has_one_unit,
     ):
         yield case.__name__.replace("_", " "), case
 

@@ -13,6 +13,10 @@
     "add :split to the schema, as in '60s+3:split temp', and define "          \
     "QRES_UPLINK_SPLIT as 1 in the firmware"
 
+#define UPLINK_LOAD_ADVICE                                                     \
+    "use a longer period, coarser steps, fewer columns, less parity or a "     \
+    "larger --ring"
+
 /* Parses --schema, which must be present. */
 enum exit_code uplink_argument_schema(const struct options *options,
                                       struct uplink_schema *schema);

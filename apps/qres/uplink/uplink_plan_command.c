@@ -37,9 +37,10 @@ static enum exit_code read_schema(const struct options *options,
 static enum exit_code read_request(const struct options *options,
                                    struct planner_request *request) {
     const struct uplink_options *uplink = &options->uplink;
-    unsigned rates = uplink->rates != OPTION_NOT_GIVEN
-                         ? uplink->rates
-                         : PLANNER_RATE_SF12 | PLANNER_RATE_SF10;
+    unsigned rates =
+        uplink->rates != OPTION_NOT_GIVEN
+            ? uplink->rates
+            : PLANNER_RATE_SF12 | PLANNER_RATE_SF10 | PLANNER_RATE_DUTY;
 
     *request = (struct planner_request){
         .steps = uplink->step,

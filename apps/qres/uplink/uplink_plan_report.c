@@ -274,12 +274,25 @@ static void print_fit(const struct planner_plan *plan,
         fit->payload < plan->firmware.payload ? ", the slowest data rate" : "";
     int width = find_name_width(&plan->schema);
     char ranges[3][RANGE_SIZE];
+    size_t full_count = 0;
 
     if (fit->has_any_row || fit->margin == 0) {
         print_paragraph("%s one packet of %u bytes%s.",
                         fit->has_any_row ? "Every possible row fits"
                                          : "No row is sure to fit",
                         fit->payload, rate);
+        return;
+    }
+    while (full_count < plan->schema.column_count &&
+           fit->together[full_count].low == -INT32_MAX &&
+           fit->together[full_count].high == INT32_MAX) {
+        full_count++;
+    }
+    if (full_count == plan->schema.column_count) {
+        print_paragraph(
+            "Any values fit one packet of %u bytes%s. Only an extreme row that "
+            "has waited for a busy radio may be %s.",
+            fit->payload, rate, plan->schema.splits ? "split" : "dropped");
         return;
     }
     print_paragraph("Values that fit one packet of %u bytes%s:", fit->payload,
@@ -321,10 +334,12 @@ static void print_limits(const struct planner_plan *plan) {
             "The schema states a silence of at most %s%s. On a clean "
             "link, qresd reports a dead sensor within %s.",
             format_duration(stated_ns / 1e9, durations[0]),
-            plan->firmware.rates != 0
+            (plan->firmware.rates & PLANNER_RATE_DUTY) != 0
                 ? ", allowing for a duty cycle of 1 % at the "
                   "slowest data rate of --region"
-                : "",
+            : plan->firmware.rates != 0 ? ", at the slowest data rate of "
+                                          "--region, which has no duty cycle"
+                                        : "",
             format_duration(dead_s(stated_ns), durations[1]));
     } else {
         int64_t rounded_ns =
@@ -533,28 +548,62 @@ void plan_report_text(const struct plan_report *report) {
 
 /* ---- warnings ----------------------------------------------------------- */
 
+/* By the example of the column that varies most. */
+static void describe_margin(const struct planner_plan *plan,
+                            const struct planner_fit *fit, char *out,
+                            size_t size) {
+    const struct planner_rounding *sample = plan->roundings;
+    const struct uplink_column *column;
+    char ranges[2][RANGE_SIZE];
+    size_t most = 0;
+
+    for (size_t i = 1; i < plan->schema.column_count; i++) {
+        most = !uplink_is_clock(&plan->schema, i) &&
+                       (sample[i].range > sample[most].range ||
+                        uplink_is_clock(&plan->schema, most))
+                   ? i
+                   : most;
+    }
+    column = &plan->schema.columns[most];
+    (void)snprintf(out, size,
+                   "a row is sure to fit only within limits such as %s "
+                   "from %s (the sample has %s)",
+                   column->name,
+                   format_range(column, fit->together[most].low,
+                                fit->together[most].high, ranges[0]),
+                   format_range(column, sample[most].lowest,
+                                sample[most].lowest + sample[most].range,
+                                ranges[1]));
+}
+
 static void warn_of_margin(const struct plan_report *report) {
     const struct planner_plan *plan = report->plan;
     const struct planner_outcome *outcome = planner_plan_outcome(plan);
     bool splits = plan->schema.splits;
     /* Pieces at a rate that the plan does not measure are no news. */
     const struct planner_fit *fit = splits ? &plan->fit : &plan->slow_fit;
-    char cause[160] = "no row is sure to fit";
+    char cause[256] = "no row is sure to fit";
 
     if (fit->has_any_row || fit->margin >= PLANNER_THIN_MARGIN) {
         return;
     }
     if (fit->margin != 0) {
-        (void)snprintf(cause, sizeof cause,
-                       "all columns at once may stray only %.2g times as far "
-                       "from the prior as in the sample",
-                       fit->margin);
+        describe_margin(plan, fit, cause, sizeof cause);
     }
     if (splits) {
         say("warning: thin margin at %u bytes: %s; larger rows are split, "
             "which costs airtime (%.3g %% of the measured rows); a longer "
             "sample, a larger --step or fewer --columns help",
             fit->payload, cause, 100 * outcome->split_share);
+        if (report->request->loss > 0) {
+            say("warning: split rows are lost more often: a row that strays %d "
+                "times as far as the sample takes %u packets, so %.0f %% of "
+                "such rows are lost unless parity repairs them; use %sa larger "
+                "--payload",
+                PLANNER_THIN_MARGIN, fit->storm_pieces,
+                100 * (1 - pow(1 - report->request->loss, fit->storm_pieces)),
+                plan->schema.group != 1 ? "--parity 1 or " : "");
+        }
         return;
     }
     say("warning: thin margin at %u bytes%s: %s; larger rows are dropped, so "
@@ -570,18 +619,36 @@ static void warn_of_margin(const struct plan_report *report) {
             : "update the firmware, and plan without --release");
 }
 
-/* Only for a named region with this limit, and packets that exist at SF12. */
-static void warn_of_duty_cycle(const struct planner_plan *plan) {
-    double share = planner_plan_outcome(plan)->slow_duty_cycle;
+static void warn_of_load(const struct plan_report *report) {
+    const struct planner_plan *plan = report->plan;
+    const struct planner_load *load = &plan->load;
+    char effect[192] =
+        "packets are delayed; use a longer --wait or a larger --bound";
 
-    if (plan->firmware.rates == PLANNER_RATE_SF12 &&
-        plan->firmware.payload <= PLANNER_SF12_PAYLOAD &&
-        share > PLANNER_DUTY_CYCLE) {
-        say("warning: at SF12, the busiest hour needs a duty cycle of %.2g %%; "
-            "at 1 %%, the sensor falls behind and may drop rows; use a longer "
-            "period, a larger --step or --payload, or less --parity",
-            100 * share);
+    if (load->spreading_factor == 0) {
+        return;
     }
+    if (load->overflow_share > 0) {
+        (void)snprintf(
+            effect, sizeof effect,
+            "the sensor drops %.3g %% of the rows%s; " UPLINK_LOAD_ADVICE,
+            100 * load->overflow_share,
+            plan->schema.splits ? ""
+                                : ", and cannot report that without :split");
+    }
+    say("warning: the radio cannot keep up at SF%u%s: the schema needs %.0f s "
+        "of airtime per day, and %s, so %s",
+        load->spreading_factor,
+        load->spreading_factor != report->request->spreading_factor
+            ? ", which the network can impose (see --region)"
+            : "",
+        load->airtime_share * DAY_S,
+        (plan->firmware.rates & PLANNER_RATE_DUTY) == 0
+            ? "receive windows follow each packet"
+        : load->airtime_share > PLANNER_DUTY_CYCLE
+            ? "a duty cycle of 1 % allows 864 s"
+            : "its busy hours exceed what a duty cycle of 1 % allows",
+        effect);
 }
 
 void plan_report_warn(const struct plan_report *report) {
@@ -589,7 +656,7 @@ void plan_report_warn(const struct plan_report *report) {
 
     (void)fflush(stdout);
     warn_of_margin(report);
-    warn_of_duty_cycle(plan);
+    warn_of_load(report);
     uplink_say_silence(&plan->schema, built_firmware(plan));
     if (report->request->schema == NULL && report->request->states_silence &&
         plan->schema.silence_ns == 0) {

@@ -158,13 +158,18 @@ static enum exit_code run_sensor(const struct options *options,
             options->udp);
         return EXIT_CODE_IO;
     }
+    if (counts.overflow_rows != 0) {
+        say("rows dropped because the radio cannot keep up at SF%u: %" PRIu64
+            "; " UPLINK_LOAD_ADVICE,
+            sensor->firmware.busy_factor, counts.overflow_rows);
+    }
     if (counts.dropped_rows != 0) {
         say("rows dropped because they do not fit in %u bytes: %" PRIu64 "; %s",
             sensor->firmware.payload, counts.dropped_rows,
             sensor->schema->splits ? "raise --payload" : UPLINK_SPLIT_ADVICE);
-        return EXIT_CODE_NO;
     }
-    return EXIT_CODE_DONE;
+    return counts.dropped_rows + counts.overflow_rows != 0 ? EXIT_CODE_NO
+                                                           : EXIT_CODE_DONE;
 }
 
 enum exit_code run_uplink_send(const struct options *options) {
@@ -197,6 +202,14 @@ enum exit_code run_uplink_send(const struct options *options) {
     }
     if (code == EXIT_CODE_DONE) {
         code = open_output(options, schema.period_ns, &output);
+    }
+    if (sensor.firmware.rates != 0) {
+        struct planner_firmware *firmware = &sensor.firmware;
+
+        firmware->busy_factor =
+            planner_spreading_factor(firmware->payload, firmware->rates);
+        firmware->ring =
+            firmware->ring != 0 ? firmware->ring : PLANNER_DEFAULT_RING;
     }
     if (code == EXIT_CODE_DONE) {
         uplink_say_silence(&schema, sensor.firmware);

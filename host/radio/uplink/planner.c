@@ -106,8 +106,6 @@ static int evaluate(const struct evaluation *evaluation,
             .wrong_rows = independent.wrong_rows + bursts.wrong_rows,
             .ring_needed = replay.ring_needed,
             .longest_silence = replay.longest_silence,
-            .slow_duty_cycle =
-                planner_replay_peak_duty(&replay, PLANNER_SPREADING_MAX),
             .peak_duty_cycle =
                 planner_replay_peak_duty(&replay, request->spreading_factor)};
     }
@@ -219,6 +217,42 @@ static int evaluate_uplinks(const struct evaluation *evaluation,
     return result;
 }
 
+/* At the planned data rate, and at the slowest ones of the region. */
+static int evaluate_load(const struct evaluation *evaluation,
+                         struct planner_plan *plan) {
+    struct planner_firmware firmware = plan->firmware;
+    const struct {
+        unsigned rates;
+        unsigned factor;
+        unsigned payload;
+    } steps[] = {{firmware.rates, evaluation->request->spreading_factor,
+                  firmware.payload},
+                 {PLANNER_RATE_SF12, 12, PLANNER_SF12_PAYLOAD},
+                 {PLANNER_RATE_SF10, 10, PLANNER_SF10_PAYLOAD}};
+    double limit =
+        (firmware.rates & PLANNER_RATE_DUTY) != 0 ? PLANNER_DUTY_CYCLE : 1;
+
+    firmware.ring = plan->ring;
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        struct planner_load load;
+
+        firmware.busy_factor = steps[i].factor;
+        firmware.payload = steps[i].payload < firmware.payload
+                               ? steps[i].payload
+                               : firmware.payload;
+        if ((firmware.rates & steps[i].rates) == 0) {
+            continue;
+        }
+        RETURN_IF_ERROR(planner_replay_load(&plan->schema, &evaluation->rows,
+                                            &firmware, &load));
+        if (load.overflow_share > plan->load.overflow_share ||
+            (plan->load.spreading_factor == 0 && load.airtime_share > limit)) {
+            plan->load = load;
+        }
+    }
+    return QRES_OK;
+}
+
 static void evaluate_fixed(const struct planner_request *request,
                            struct planner_plan *plan) {
     size_t count = plan->schema.column_count;
@@ -267,7 +301,8 @@ static void choose_split(const struct planner_request *request,
     unsigned payload = planner_least_payload(&request->firmware) - 1;
 
     schema->splits = request->split == PLANNER_SPLIT_AUTO
-                         ? !planner_fits_any_row(schema, payload)
+                         ? !planner_fits_any_row(schema, payload) ||
+                               planner_can_overflow(schema, &request->firmware)
                          : request->split == PLANNER_SPLIT_YES;
     for (size_t i = 0; i < schema->column_count; i++) {
         int32_t *reach = &schema->columns[i].prior.reach;
@@ -334,6 +369,10 @@ int planner_plan_make(struct planner_plan *plan,
 
         evaluate_fixed(request, plan);
         result = evaluate_uplinks(&evaluation, plan);
+        if (result == QRES_OK &&
+            planner_can_overflow(&plan->schema, &plan->firmware)) {
+            result = evaluate_load(&evaluation, plan);
+        }
     }
     if (result == QRES_OK) {
         planner_fit_find(&plan->schema, plan->roundings, plan->firmware.payload,

@@ -30,15 +30,20 @@
 #define PLANNER_WAIT_MAX        255
 
 /* The slowest data rates of LoRaWAN's regions, and their payload sizes. */
-enum { PLANNER_RATE_SF12 = 1, PLANNER_RATE_SF10 = 2 };
+enum {
+    PLANNER_RATE_SF12 = 1,
+    PLANNER_RATE_SF10 = 2,
+    PLANNER_RATE_DUTY = 4 /* with PLANNER_DUTY_CYCLE */
+};
 #define PLANNER_SF12_PAYLOAD 51
 #define PLANNER_SF10_PAYLOAD 11
 
 struct planner_firmware {
-    unsigned payload; /* the room of each poll, in bytes */
-    unsigned rates;   /* that the network may impose; 0: not LoRaWAN */
-    unsigned wait;    /* periods */
-    unsigned ring;    /* QRES_UPLINK_RING; 0: PLANNER_RING_MAX */
+    unsigned payload;     /* the room of each poll, in bytes */
+    unsigned rates;       /* that the network may impose; 0: not LoRaWAN */
+    unsigned wait;        /* periods */
+    unsigned ring;        /* QRES_UPLINK_RING; 0: PLANNER_RING_MAX */
+    unsigned busy_factor; /* spreading factor for pauses; 0: no pauses */
     bool has_bounds;
     uint32_t bounds[UPLINK_COLUMN_COUNT_MAX]; /* in steps */
 };
@@ -142,6 +147,7 @@ struct planner_fit {
     bool has_any_row;
     /* `together` in units of the sample's spread; 0: no row is sure to fit. */
     double margin;
+    unsigned storm_pieces; /* of a row that strays PLANNER_THIN_MARGIN times */
     struct planner_range together[UPLINK_COLUMN_COUNT_MAX];
     /* While the other columns are at their centres. */
     struct planner_range alone[UPLINK_COLUMN_COUNT_MAX];
@@ -182,6 +188,13 @@ struct planner_delivery {
     double lost_share;
     double mean_delay; /* in periods, of the rows that arrive */
     double max_delay;
+};
+
+/* The sample at one data rate, with the radio's pauses. */
+struct planner_load {
+    unsigned spreading_factor;
+    double airtime_share;  /* that the packets need if nothing delays them */
+    double overflow_share; /* of the rows, which a full ring drops */
 };
 
 /* The factor at which a network usually limits payloads to this size. */
@@ -240,7 +253,6 @@ struct planner_outcome {
     unsigned ring_needed;
     size_t longest_silence; /* between frames, in periods */
     double peak_duty_cycle; /* the share of airtime in the busiest hour */
-    double slow_duty_cycle; /* the same at SF12 */
 };
 
 struct planner_plan {
@@ -250,6 +262,8 @@ struct planner_plan {
     unsigned ring; /* QRES_UPLINK_RING: as requested, or as the sample needs */
     struct planner_fit fit;      /* at the requested payload size */
     struct planner_fit slow_fit; /* at the slowest data rate */
+    struct planner_load
+        load; /* at the worst data rate; zeroed if all suffice */
     struct planner_rounding roundings[UPLINK_COLUMN_COUNT_MAX];
     size_t fitted_rows; /* from the start of the table; 0 with a given schema */
     size_t first_measured_row;
@@ -352,8 +366,9 @@ struct planner_sensor {
 
 struct planner_sensor_counts {
     uint64_t rows;
-    uint64_t filled_rows; /* sent as missing values, for short gaps */
-    uint64_t dropped_rows;
+    uint64_t filled_rows;   /* sent as missing values, for short gaps */
+    uint64_t dropped_rows;  /* that do not fit */
+    uint64_t overflow_rows; /* that a full ring dropped */
     uint64_t reboots; /* at long gaps, and where the time does not advance */
     uint64_t frames;
     uint64_t lost_frames;

@@ -138,6 +138,12 @@ static double find_factor(const struct uplink_schema *schema,
     return low > -33 ? exp2(low) : 0;
 }
 
+/* No piece has 5 bytes. */
+static double count_pieces(double frame_size, unsigned payload) {
+    return ceil((MESSAGE_SIZE + frame_size) /
+                (payload - PIECE_HEAD_SIZE - (payload == 5)));
+}
+
 static struct planner_range range_around(int32_t centre, double distance) {
     return (struct planner_range){
         (int32_t)fmax(-INT32_MAX, centre - floor(distance)),
@@ -149,6 +155,7 @@ void planner_fit_find(const struct uplink_schema *schema,
                       struct planner_fit *fit) {
     double bits = body_bits(schema, payload) - age_bits(schema);
     double spreads[UPLINK_COLUMN_COUNT_MAX];
+    double storm[UPLINK_COLUMN_COUNT_MAX] = {0};
     double only[UPLINK_COLUMN_COUNT_MAX] = {0};
 
     for (size_t i = 0; i < schema->column_count; i++) {
@@ -165,11 +172,16 @@ void planner_fit_find(const struct uplink_schema *schema,
     for (size_t i = 0; i < schema->column_count; i++) {
         int32_t centre = schema->columns[i].prior.centre;
 
+        storm[i] = PLANNER_THIN_MARGIN * spreads[i];
         only[i] = 1;
         fit->together[i] = range_around(centre, fit->margin * spreads[i]);
         fit->alone[i] = range_around(centre, find_factor(schema, only, bits));
         only[i] = 0;
     }
+    fit->storm_pieces = (unsigned)count_pieces(
+        header_size(schema) + 1 +
+            floor((row_bits(schema, storm) + age_bits(schema)) / 8),
+        payload);
 }
 
 /* ---- the longest silence ------------------------------------------------ */
@@ -197,44 +209,70 @@ struct busy_periods {
     double before_data; /* a schema frame, or all pieces but the last */
 };
 
-static void add_rate(const struct uplink_schema *schema, unsigned room,
-                     unsigned payload, double airtime_ms,
+double planner_pause_ms(unsigned rates, double airtime_ms) {
+    return WINDOWS_MS +
+           airtime_ms /
+               ((rates & PLANNER_RATE_DUTY) != 0 ? PLANNER_DUTY_CYCLE : 1);
+}
+
+static void add_rate(const struct uplink_schema *schema,
+                     const struct planner_firmware *firmware, unsigned payload,
+                     double airtime_ms, bool polls_once,
                      struct busy_periods *busy) {
-    double pause = ceil((airtime_ms / PLANNER_DUTY_CYCLE + WINDOWS_MS) * 1e6 /
-                        (double)schema->period_ns);
+    unsigned room = firmware->payload;
+    double pause = planner_pause_ms(firmware->rates, airtime_ms) * 1e6 /
+                   (double)schema->period_ns;
     double marked = longest_frame_size(schema) + MARK_SIZE +
                     ceil(planner_number_bits(HIGH_MAX) / 8);
     double data = marked > payload ? 2 : 1;
     double parity = schema->group != 0;
 
+    pause = polls_once ? ceil(pause) : pause;
     if (schema->splits) {
-        /* No piece has 5 bytes. */
-        double piece = payload - PIECE_HEAD_SIZE - (payload == 5);
-
-        data = ceil((MESSAGE_SIZE + REPORT_SIZE + marked) / piece);
-        parity *= fmax(
-            data, room > payload ? ceil((MESSAGE_SIZE + room) / piece) : 1);
+        data = count_pieces(REPORT_SIZE + marked, payload);
+        parity *= fmax(data, room > payload ? count_pieces(room, payload) : 1);
     }
     busy->packet = fmax(busy->packet, pause);
     busy->parity = fmax(busy->parity, parity * pause);
     busy->before_data = fmax(busy->before_data, (data - 1) * pause);
 }
 
-double planner_silence_ns(const struct uplink_schema *schema,
-                          const struct planner_firmware *firmware) {
+/* `polls_once`: after a pause, the next packet waits for the next row. */
+static struct busy_periods find_busy(const struct uplink_schema *schema,
+                                     const struct planner_firmware *firmware,
+                                     bool polls_once) {
     unsigned room = firmware->payload;
     unsigned slow = room < PLANNER_SF12_PAYLOAD ? room : PLANNER_SF12_PAYLOAD;
     struct busy_periods busy = {0};
 
     if ((firmware->rates & PLANNER_RATE_SF12) != 0) {
-        add_rate(schema, room, slow, planner_airtime_ms(slow, 12), &busy);
+        add_rate(schema, firmware, slow, planner_airtime_ms(slow, 12),
+                 polls_once, &busy);
     }
     if ((firmware->rates & PLANNER_RATE_SF10) != 0) {
-        add_rate(schema, room, planner_least_payload(firmware), DWELL_MS,
-                 &busy);
+        add_rate(schema, firmware, planner_least_payload(firmware), DWELL_MS,
+                 polls_once, &busy);
     }
-    return (fmax(firmware->wait + 1, busy.packet + busy.parity) +
-            busy.before_data) *
+    return busy;
+}
+
+bool planner_can_overflow(const struct uplink_schema *schema,
+                          const struct planner_firmware *firmware) {
+    struct uplink_schema worst = *schema;
+    struct busy_periods busy;
+
+    worst.group = 1;
+    busy = find_busy(&worst, firmware, false);
+    return busy.packet + busy.parity + busy.before_data > 1;
+}
+
+double planner_silence_ns(const struct uplink_schema *schema,
+                          const struct planner_firmware *firmware) {
+    struct busy_periods busy =
+        find_busy(schema, firmware, (firmware->rates & PLANNER_RATE_DUTY) != 0);
+
+    return ceil(fmax(firmware->wait + 1, busy.packet + busy.parity) +
+                busy.before_data) *
            (double)schema->period_ns;
 }
 

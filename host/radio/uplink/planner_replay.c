@@ -16,6 +16,8 @@
 #define START_NS    (INT64_C(86400) * 365 * SERIES_SECOND_NS)
 #define END_NS      (220 * START_NS) /* the receiver accepts times up to 2191 */
 
+#define LOAD_ROWS_MIN 4096 /* so that the ring hides no overload */
+
 struct recorded_frame {
     size_t row; /* after which it was sent */
     size_t size;
@@ -285,6 +287,42 @@ double planner_replay_peak_duty(const struct planner_replay *replay,
         peak_ms = fmax(peak_ms, sum_ms);
     }
     return peak_ms / window_ms;
+}
+
+int planner_replay_load(const struct uplink_schema *schema,
+                        const struct planner_rows *rows,
+                        const struct planner_firmware *firmware,
+                        struct planner_load *load) {
+    const struct planner_replay replay = {.schema = schema, .rows = rows};
+    size_t count = rows->count > LOAD_ROWS_MIN ? rows->count : LOAD_ROWS_MIN;
+    struct planner_firmware unpaused = *firmware;
+    struct planner_sender *busy = planner_sender_create(schema, firmware);
+    struct planner_sender *prompt;
+    uint8_t frame[UPLINK_FRAME_MAX];
+    double airtime_ms = 0;
+    int result;
+
+    unpaused.busy_factor = 0;
+    prompt = planner_sender_create(schema, &unpaused);
+    result = busy != NULL && prompt != NULL ? QRES_OK : QRES_E_MEMORY;
+    for (size_t row = 0, size; row < count && result == QRES_OK; row++) {
+        add_row(&replay, row, busy);
+        add_row(&replay, row, prompt);
+        while (planner_sender_poll(busy, frame) != 0) {
+        }
+        while ((size = planner_sender_poll(prompt, frame)) != 0) {
+            airtime_ms += planner_airtime_ms(size, firmware->busy_factor);
+        }
+    }
+    if (result == QRES_OK) {
+        *load = (struct planner_load){
+            firmware->busy_factor,
+            airtime_ms * 1e6 / (double)schema->period_ns / (double)count,
+            (double)planner_sender_overflow(busy) / (double)count};
+    }
+    planner_sender_destroy(busy);
+    planner_sender_destroy(prompt);
+    return result;
 }
 
 /* ---- the receiver ------------------------------------------------------- */

@@ -30,6 +30,8 @@ struct planner_sender {
     struct planner_firmware firmware;
     unsigned ring_needed;
     uint64_t dropped;
+    uint64_t overflow;
+    double busy_ms; /* after the newest row */
     qres_uplink up;
 };
 
@@ -87,11 +89,22 @@ void planner_sender_reboot(struct planner_sender *sender) {
 }
 
 void planner_sender_add(struct planner_sender *sender, const int32_t *row) {
-    qres_uplink_add(&sender->up, row);
+    qres_uplink *up = &sender->up;
+
+    sender->busy_ms =
+        fmax(0, sender->busy_ms - (double)sender->schema->period_ns / 1e6);
+    while (sender->firmware.busy_factor != 0 &&
+           up->ring_size + VARINT_MAX * (unsigned)up->columns >
+               sender->firmware.ring) {
+        qres_uplink_drop_(up);
+        sender->overflow++;
+    }
+    qres_uplink_add(up, row);
 }
 
 void planner_sender_hurry(struct planner_sender *sender) {
     qres_uplink_hurry(&sender->up);
+    sender->busy_ms = -INFINITY; /* no further row would end the pauses */
 }
 
 size_t planner_sender_poll(struct planner_sender *sender,
@@ -110,7 +123,14 @@ size_t planner_sender_poll(struct planner_sender *sender,
     if (firmware->has_bounds) {
         qres_uplink_hurry_beyond(&sender->up, firmware->bounds);
     }
-    size = qres_uplink_poll(&sender->up, frame, (uint16_t)firmware->payload);
+    size =
+        sender->busy_ms < (double)sender->schema->period_ns / 1e6
+            ? qres_uplink_poll(&sender->up, frame, (uint16_t)firmware->payload)
+            : 0;
+    if (size != 0 && firmware->busy_factor != 0) {
+        sender->busy_ms += planner_pause_ms(
+            firmware->rates, planner_airtime_ms(size, firmware->busy_factor));
+    }
     sender->dropped += qres_uplink_dropped(&sender->up);
     sender->up.dropped = 0; /* it would stop at 65535 */
     return size;
@@ -118,6 +138,10 @@ size_t planner_sender_poll(struct planner_sender *sender,
 
 uint64_t planner_sender_dropped(const struct planner_sender *sender) {
     return sender->dropped;
+}
+
+uint64_t planner_sender_overflow(const struct planner_sender *sender) {
+    return sender->overflow;
 }
 
 unsigned planner_sender_ring_needed(const struct planner_sender *sender) {

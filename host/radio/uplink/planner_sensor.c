@@ -152,7 +152,9 @@ int planner_sensor_run(const struct planner_sensor *sensor,
                                     : QRES_E_MEMORY;
     }
     if (result == QRES_OK) {
-        counts->dropped_rows = planner_sender_dropped(run.sender);
+        counts->overflow_rows = planner_sender_overflow(run.sender);
+        counts->dropped_rows =
+            planner_sender_dropped(run.sender) - counts->overflow_rows;
         for (size_t i = 0; i < rows.width; i++) {
             counts->rounded_values += roundings[i].rounded_count;
             counts->missing_values +=

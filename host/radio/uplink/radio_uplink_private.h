@@ -673,6 +673,8 @@ size_t planner_sender_poll(struct planner_sender *sender,
 
 /* Rows that were dropped, over all boots. */
 uint64_t planner_sender_dropped(const struct planner_sender *sender);
+/* Those of them that a full ring dropped, because the radio was busy. */
+uint64_t planner_sender_overflow(const struct planner_sender *sender);
 /* The smallest QRES_UPLINK_RING that would never have been full. */
 unsigned planner_sender_ring_needed(const struct planner_sender *sender);
 
@@ -699,6 +701,11 @@ double planner_number_bits(uint32_t number);
 
 /* The payload size at the slowest data rate. */
 unsigned planner_least_payload(const struct planner_firmware *firmware);
+/* The time from the start of a packet until the radio is free again. */
+double planner_pause_ms(unsigned rates, double airtime_ms);
+/* Whether some values need packets faster than the radio can send them. */
+bool planner_can_overflow(const struct uplink_schema *schema,
+                          const struct planner_firmware *firmware);
 bool planner_fits_any_row(const struct uplink_schema *schema, unsigned payload);
 /* `sample` has an element per column. */
 void planner_fit_find(const struct uplink_schema *schema,
@@ -803,6 +810,12 @@ struct planner_cost planner_replay_cost(const struct planner_replay *replay,
 /* The share of the busiest hour for which the sender is on the air. */
 double planner_replay_peak_duty(const struct planner_replay *replay,
                                 unsigned spreading_factor);
+
+/* Sends the rows at `firmware->busy_factor`. Returns 0 or QRES_E_MEMORY. */
+int planner_replay_load(const struct uplink_schema *schema,
+                        const struct planner_rows *rows,
+                        const struct planner_firmware *firmware,
+                        struct planner_load *load);
 
 /* Totals over any number of trials; zeroed at first. */
 struct planner_tally {

@@ -7,7 +7,8 @@
 #include <qres_uplink.h>
 
 SX1276 radio = new Module(10, 2, 9, 3);  // NSS, DIO0, reset, DIO1
-LoRaWANNode node(&radio, &EU868);
+const LoRaWANBand_t &REGION = EU868;  // also the planner's --region
+LoRaWANNode node(&radio, &REGION);
 const uint64_t JOIN_EUI = 0, DEV_EUI = 0;
 const uint8_t NWK_KEY[16] = {0}, APP_KEY[16] = {0};
 
@@ -68,7 +69,7 @@ void transmit() {
   int16_t state = node.sendReceive(packet, size, is_blocked ? 0 : 1);  // no envelope
 
   sent_ms = millis();
-  pause_ms = 99 * node.getLastToA();  // a duty cycle of 1 %, with any repetitions
+  pause_ms = REGION.dutyCycle != 0 ? 99 * node.getLastToA() : 0;  // 1 %, with any repetitions
   if (!report("uplink", state, state >= RADIOLIB_ERR_NONE)) pause_ms += 60000;
 }
 
