@@ -118,7 +118,8 @@ def one_id_in_several_domains_is_reported_once(node):
 
 
 def one_class_in_several_domains_is_reported(node):
-    tests = "value{%s} = 1", "value{%s} < 20", "state{%s} = on", "value{%s,domain=*} = 1"
+    tests = ("value{%s} = 1", "value{%s} < 20", "state{%s} = on",
+             "value{%s,domain=*} = 1")
     server = start(node, *(f"--rule=r{i}: *:{each % 'device_class=moisture'}"
                            for i, each in enumerate(tests)), speed=50)
     fields = 'value=0,state="off",device_class_str="moisture"'

@@ -259,7 +259,7 @@ def only_a_thermometer_that_had_a_value_must_not_be_unknown(node):
         freezer(home, "-19.0")
         home.publish(named("5", "sensor.washer"))
         home.publish(others)
-        freezer(home, "unknown")
+        freezer(home, "unknown\r\n")
         home.recorder.stop()
         home.recorder.set_clock(NOON + 55 * 60)
         home.start()

@@ -168,18 +168,19 @@ static bool is_topic_stream(const struct availability *all, const char *name) {
     return source != NULL && source->type == &topic_source;
 }
 
+static bool belongs_to(const struct availability *all, struct alert_key key,
+                       struct alert_key entity) {
+    return has_tags_of(key.series, entity.series) &&
+           strstr(entity.series, "entity_id=") != NULL &&
+           is_topic_stream(all, entity.stream) &&
+           !is_topic_stream(all, key.stream);
+}
+
 bool availability_are_twins(const struct availability *all, struct alert_key a,
                             struct alert_key b) {
-    if (all->entities.count == 0 ||
-        strncmp(a.series, b.series, strcspn(a.series, "{") + 1) != 0) {
-        return false;
-    }
-    return is_topic_stream(all, a.stream)
-               ? has_tags_of(b.series, a.series) &&
-                     strstr(a.series, "entity_id=") != NULL &&
-                     !is_topic_stream(all, b.stream)
-               : is_topic_stream(all, b.stream) &&
-                     availability_are_twins(all, b, a);
+    return all->entities.count != 0 &&
+           strncmp(a.series, b.series, strcspn(a.series, "{") + 1) == 0 &&
+           (belongs_to(all, a, b) || belongs_to(all, b, a));
 }
 
 /* ---- alerts ------------------------------------------------------------- */

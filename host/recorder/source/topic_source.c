@@ -157,7 +157,7 @@ static void note_entity(struct delivery *delivery,
         field.size -= field.size != 0;
         availability_note(entities, delivery->source,
                           field.size != 0 ? field : qres_cell_of("value"),
-                          delivery->key, message->payload,
+                          delivery->key, message_trim(message->payload),
                           message->is_retained);
     }
 }
