@@ -268,6 +268,21 @@ def only_a_thermometer_that_had_a_value_must_not_be_unknown(node):
         assert "without a value in Home Assistant, last value -19" in post["message"]
 
 
+def a_thermometer_needs_no_class_and_may_alternate(node):
+    with open_home(node.folder, NOON) as home:
+        def publish(state):
+            home.publish({"sensor.cellar": (state, {"unit_of_measurement": "°C"})})
+
+        home.start()
+        publish("12")
+        publish("unavailable")
+        home.expect(3)
+        publish("unknown")
+        home.expect(6)
+        publish("unavailable")
+        home.expect(2, "No data from Cellar")
+
+
 def each_rule_reports_its_entity_once(node):
     with open_home(node.folder, NOON) as home:
         home.start(WARM, "rule = dead: °C:value{entity_id=freezer} no data for 3h",
@@ -306,5 +321,6 @@ if __name__ == "__main__":
         those_that_stay_dead_are_reported_again,
         a_flapping_entity_is_reported_once,
         only_a_thermometer_that_had_a_value_must_not_be_unknown,
+        a_thermometer_needs_no_class_and_may_alternate,
         each_rule_reports_its_entity_once,
     ]))

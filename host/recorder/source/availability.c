@@ -39,6 +39,7 @@ struct entity {
     int64_t brief_s;  /* until when that return counts as brief */
     bool has_flapped; /* in its last outage */
     bool is_unknown;  /* its last payload was `unknown` */
+    bool was_down;    /* it has been `unavailable` since its last value */
     bool can_rest;    /* it was `unknown` for long before its first value */
     bool is_exempt;
     bool is_outdated; /* the broker retains `unavailable`, but it is back */
@@ -395,7 +396,9 @@ static bool needs_value(const struct availability *all,
     return entity->value[0] != '\0' && !entity->can_rest &&
            has_tags_of(key.series, "{domain=sensor}") &&
            (strcmp(name.device_class, "temperature") == 0 ||
-            strcmp(name.device_class, "humidity") == 0);
+            strcmp(name.device_class, "humidity") == 0 ||
+            (name.device_class[0] == '\0' &&
+             (strcmp(name.unit, "°C") == 0 || strcmp(name.unit, "°F") == 0)));
 }
 
 void availability_note(struct availability *all, struct source *source,
@@ -406,7 +409,9 @@ void availability_note(struct availability *all, struct source *source,
     struct alert_key device;
     const int64_t now_s = wall_clock_s();
     const bool is_unknown = qres_cell_is(state, "unknown");
+    const bool is_down = qres_cell_is(state, "unavailable");
     bool was_unknown;
+    bool was_down;
 
     (void)series_name_label(field, key, label);
     entity = all->set != NULL ? claim_entity(all, source, label) : NULL;
@@ -415,8 +420,9 @@ void availability_note(struct availability *all, struct source *source,
     }
     was_unknown = entity->is_unknown;
     entity->is_unknown = is_unknown;
-    if (is_unknown ? !needs_value(all, entity)
-                   : !qres_cell_is(state, "unavailable")) {
+    was_down = entity->was_down;
+    entity->was_down = is_down || (is_unknown && was_down);
+    if (is_unknown ? !needs_value(all, entity) : !is_down) {
         if (entity->since_s != 0 || entity->is_outdated) {
             end_outage(all, entity);
         }
@@ -428,7 +434,7 @@ void availability_note(struct availability *all, struct source *source,
         } else if (!was_unknown) {
             entity->failed_s = now_s;
         }
-    } else if (was_unknown && !is_unknown && entity->since_s != 0 &&
+    } else if (was_unknown && is_down && !was_down && entity->since_s != 0 &&
                entity->due_s == 0) { /* the shorter wait starts now */
         entity->since_s = entity->failed_s = now_s;
         all->has_changed = true;
