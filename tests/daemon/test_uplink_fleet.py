@@ -70,6 +70,15 @@ def a_gateway_outage_is_one_notification(field):
     assert messages(field, 600) == []
 
 
+def sensors_that_do_not_return_with_their_gateway_are_named(field):
+    add_fleet(field, range(240, 301, 10), 900)
+    for number in 1, 2, 5, 6:
+        add_sensor(field, f"s{number}", SCHEMA, 420, wait=59, first=480 + number)
+    listen(field)
+    assert messages(field, 480) == [(HUB, "s0", "s1", "s2", "s6")]
+    assert messages(field, 880) == [(HUB, "s0", "s3", "s4")]
+
+
 def a_slower_sensor_that_no_message_named_is_reported(field):
     slow = "60s:silence:2h t/100 h"
     add_fleet(field, (240, 245, 250), 660)
@@ -123,6 +132,7 @@ CASES = (
     a_later_death_does_not_join_an_outage,
     deaths_in_succession_do_not_blame_the_hub,
     a_gateway_outage_is_one_notification,
+    sensors_that_do_not_return_with_their_gateway_are_named,
     a_slower_sensor_that_no_message_named_is_reported,
     downtime_of_the_recorder_stops_no_sensor,
     an_unknown_schema_is_reported_until_it_is_added,

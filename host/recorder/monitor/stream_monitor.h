@@ -186,6 +186,7 @@ struct silence_watch {
     bool is_judged;        /* the outlook includes its last row */
     bool is_due;           /* as of the last check */
     bool has_group;        /* its alert is grouped, or leads others */
+    uint8_t member_max;    /* of the group that it leads, up to 255 */
     enum outage_role role; /* while it is silent */
     int64_t alone_s;       /* when a leader stopped covering it; or 0 */
     int64_t muted_s; /* when `silent` of the same device last covered it */

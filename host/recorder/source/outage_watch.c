@@ -296,6 +296,7 @@ static void lead_outage(struct outage_check *check, struct reporter *reporter) {
                      !hook_is_silenced(check->hook, reporter_key(reporter));
     char advice[SILENCE_ADVICE_SIZE] = SILENCE_ADVICE;
 
+    reporter->watch->member_max = 0;
     if (is_shared) {
         write_advice(check, &others, advice);
     }
@@ -309,7 +310,13 @@ static void lead_outage(struct outage_check *check, struct reporter *reporter) {
 /* A change during a pause of the recorder is lost, so wait for the next one. */
 static bool awaits_change(const struct outage_check *check,
                           const struct reporter *reporter) {
-    const struct outage pause = check->watch->pause;
+    const struct outage restart = check->watch->restart;
+    /* Rows that a sensor has buffered hide a stop from the estimated pause. */
+    const struct outage pause =
+        reporter->watch->outlook.is_stated &&
+                check->list.now_s <= restart.end_s + reporter->gap_s
+            ? restart
+            : check->watch->pause;
 
     return reporter->watch->outlook.is_irregular &&
            reporter->seen_s <= pause.start_s &&
@@ -392,6 +399,24 @@ static void check_reporter(struct outage_check *check,
 
 /* ---- checks ------------------------------------------------------------- */
 
+/* If so, the hub is back, and "and more" hides the devices that are not. */
+static bool has_member_returned(const struct outage_check *check,
+                                const struct reporter *leader) {
+    uint8_t count = 0;
+
+    for (size_t i = 0; i < check->stopped.count && count < UINT8_MAX; i++) {
+        const struct reporter *each = check->stopped.items[i];
+
+        if (each->is_silent && stopped_together(leader, each)) {
+            count++;
+        }
+    }
+    if (count > leader->watch->member_max) {
+        leader->watch->member_max = count;
+    }
+    return count < leader->watch->member_max;
+}
+
 static void restore_leader(struct outage_check *check,
                            const struct reporter *reporter) {
     const struct alert_key key = reporter_key(reporter);
@@ -400,13 +425,14 @@ static void restore_leader(struct outage_check *check,
 
     if (alert != NULL) {
         /* A device that has stopped since must not dissolve the group. */
+        bool has_more = strstr(alert->text, MORE_TEXT) != NULL;
         bool is_shared =
             strstr(alert->text, HUB_ADVICE) != NULL &&
+            !(has_more && has_member_returned(check, reporter)) &&
             find_others(check, reporter, reporter->seen_s).count >= OTHERS_MIN;
 
-        add_leader(check, (struct outage_leader){
-                              reporter, alert->raised_s, is_shared,
-                              strstr(alert->text, MORE_TEXT) != NULL});
+        add_leader(check, (struct outage_leader){reporter, alert->raised_s,
+                                                 is_shared, has_more});
     }
 }
 
