@@ -11,7 +11,7 @@
 #define WITNESS_PEER_MAX   12
 #define WITNESS_DAY_HOURS  24
 #define WITNESS_LEARN_DAYS 14
-#define WITNESS_TEXT_SIZE  200
+#define WITNESS_TEXT_SIZE  280
 
 /*
  * How peers predict the output of a series. The output is its hourly mean, or a

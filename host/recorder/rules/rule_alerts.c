@@ -220,7 +220,8 @@ static struct rule_report report_phase(const struct rule_set *set,
 
         report.series = "";
         rule_text_copy("no data has matched it", report.statement, size);
-        (void)snprintf(report.remark, sizeof report.remark, ": %s",
+        (void)snprintf(report.remark, sizeof report.remark, ": %.*s",
+                       (int)sizeof report.remark - 3,
                        problem != NULL ? problem : "check the device");
     } else if (setting->is_no_data) {
         rule_text_copy(" has sent no data", report.statement, size);
