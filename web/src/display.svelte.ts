@@ -16,6 +16,8 @@ export interface Display {
   /** Empty for the state of an entity. */
   field: string;
   unit: string;
+  /** Such as a room; may be empty. */
+  group: string;
   deviceClass: string;
   /** The words for 0 and 1, which may be empty. */
   states: string[];
@@ -23,7 +25,7 @@ export interface Display {
   isEntity: boolean;
 }
 
-type Answer = Pick<Display, "name" | "device" | "field" | "unit" | "states"> & { device_class: string; is_entity: boolean };
+type Answer = Pick<Display, "name" | "device" | "field" | "unit" | "group" | "states"> & { device_class: string; is_entity: boolean };
 
 /** A request may have 1,000 lines and 256 KiB. */
 const LINES_MAX = 1000;
@@ -69,7 +71,7 @@ function lookUp(subject: Subject): Display | undefined {
 
 function placeholder({ stream, field, key }: Subject): Display {
   const device = tagsOf(key).map(([, value]) => value).join(" ") || stream;
-  return { name: `${device} ${field}`.trim(), device, field, unit: "", deviceClass: "", states: [], isEntity: false };
+  return { name: `${device} ${field}`.trim(), device, field, unit: "", group: "", deviceClass: "", states: [], isEntity: false };
 }
 
 export const display = {

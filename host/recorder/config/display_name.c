@@ -365,6 +365,7 @@ static void apply_name_settings(const struct naming *naming,
     replace_words(has_field ? out->field : out->device, DISPLAY_TEXT_SIZE,
                   options.name);
     replace_words(out->unit, sizeof out->unit, options.unit);
+    replace_words(out->group, sizeof out->group, options.group);
 }
 
 bool display_names_is_zigbee2mqtt(const struct display_names *names,

@@ -139,6 +139,7 @@ struct display_name {
     char device[DISPLAY_TEXT_SIZE];   /* "Freezer" */
     char field[DISPLAY_TEXT_SIZE];    /* "temp"; empty for an entity's state */
     char name[2 * DISPLAY_TEXT_SIZE]; /* "Freezer temp" */
+    char group[DISPLAY_TEXT_SIZE];    /* "Kitchen" */
     char unit[DISPLAY_UNIT_SIZE];
     char device_class[DISPLAY_UNIT_SIZE];
     char states[2][DISPLAY_UNIT_SIZE]; /* for 0 and 1: "closed" and "open" */

@@ -14,12 +14,12 @@
 #include "setting_keys.h"
 
 #define HOLD_MAX_MS  (UINT64_C(28) * 86400000)
-#define PROPERTY_MAX 6
-#define CAPTION_MAX  100 /* bytes of a name or unit */
+#define PROPERTY_MAX 7
+#define CAPTION_MAX  100 /* bytes of a name, unit or group */
 
 #define EXPECTED_PROPERTY                                                      \
-    "expected reporting=, kind=, hold=, alerts=, name= or unit= after the "    \
-    "selector; quote text with spaces"
+    "expected reporting=, kind=, hold=, alerts=, name=, unit= or group= "      \
+    "after the selector; quote text with spaces"
 
 struct series_setting {
     struct series_setting *next;
@@ -105,11 +105,13 @@ static const char *set_property(struct series_options *options,
         *(is_device ? &options->device_name : &options->name) = property.value;
     } else if (strcmp(property.name, "unit") == 0) {
         options->unit = property.value;
+    } else if (strcmp(property.name, "group") == 0) {
+        options->group = property.value;
     } else {
         return EXPECTED_PROPERTY;
     }
     return property.value[0] == '\0' || strlen(property.value) > CAPTION_MAX
-               ? "expected a name or unit of 1 to 100 bytes"
+               ? "expected a name, unit or group of 1 to 100 bytes"
                : NULL;
 }
 

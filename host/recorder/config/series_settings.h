@@ -34,6 +34,7 @@ struct series_options {
     const char *name;
     const char *device_name; /* from a selector that covers all fields */
     const char *unit;
+    const char *group;
 };
 
 /*

@@ -499,7 +499,8 @@ const struct setting_key setting_keys[] = {
      .help = "describe the selected series, as in 'plugs:power{device=tv} "
              "alerts=off'; accepts reporting=sampled|on-change, "
              "kind=measurement|counter|state, hold=DURATION|forever, "
-             "alerts=on|off|all, name=TEXT and unit=TEXT; may be repeated",
+             "alerts=on|off|all, name=TEXT, unit=TEXT and group=TEXT; may be "
+             "repeated",
      .details = "The selector is that of a rule; without a field, it selects "
                 "whole devices. Later settings override earlier ones."},
     {"write-token-file", "FILE", TOPIC_HTTP, TEXT("path"), OF(write_token_file),

@@ -31,6 +31,7 @@ static void write_display_name(const struct display_names *names, char *line,
     json_text(json, "name", name.name);
     json_text(json, "device", name.device);
     json_text(json, "field", name.field);
+    json_text(json, "group", name.group);
     json_text(json, "unit", name.unit);
     json_text(json, "device_class", name.device_class);
     json_bool(json, "is_entity", name.is_entity);
