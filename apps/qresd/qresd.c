@@ -258,7 +258,8 @@ static int run_once(const struct qresd_options *options) {
     int code = 0;
 
     if (options->help) {
-        (void)qresd_print_help(NULL);
+        /* Releases ignored what follows --help, so no topic makes it fail. */
+        (void)qresd_print_help(options->help_topic, true);
         return 0;
     }
     if (options->version) {
@@ -366,7 +367,7 @@ static const struct {
     {FORWARD_CHILD_OPTION, FORWARD_CHILD_ARGUMENT_COUNT, run_forwarder}};
 
 static int print_help_topic(const char *topic) {
-    if (!qresd_print_help(topic)) {
+    if (!qresd_print_help(topic, false)) {
         return QRESD_EXIT_USAGE;
     }
     return fflush(stdout) == 0 && !ferror(stdout) ? 0 : QRESD_EXIT_IO;

@@ -41,7 +41,10 @@ static const struct cli_option own_options[] = {
      "confirm that the clock is right and exit, so that retention resumes "
      "after a long stop or a jump of the clock",
      FIELD_OF(trust_clock), 0, 0, OPTION_FLAG},
-    {"help", NULL, NULL, "show this help", FIELD_OF(help), 0, 0, OPTION_FINAL},
+    {"help", NULL, NULL,
+     "show a summary; if a topic or an option's name follows, show its "
+     "section, or with `all` every section",
+     FIELD_OF(help), 0, 'h', OPTION_FINAL},
     {"version", NULL, NULL, "print the version", FIELD_OF(version), 0, 0,
      OPTION_FINAL},
 };
@@ -139,7 +142,7 @@ static const struct cli_section help_sections[] = {
      "forward forward-kind forward-interval forward-credentials-file "
      "forward-ca-file forward-cert-file forward-key-file forward-secret-file "
      "site receive receive-secret-file"},
-    {"Federated learning",
+    {"Federated learning in a swarm",
      "join listen contacts speaks first-estimate record-events events-size "
      "model-history model-history-size submission-expiry"},
     {"Privacy of model updates",
@@ -160,6 +163,46 @@ static const struct cli_program program_without_settings = {
                  "Record sensor time series until stopped. Rows are synced to "
                  "disk every second\n"
                  "by default, and `qres query` reads them.\n",
+    .summary =
+        "Sources (STREAM is a name that you choose):\n"
+        "  --stdin STREAM          lines from standard input\n"
+        "  --follow STREAM=FILE    lines from a growing file, a FIFO or a "
+        "serial port\n"
+        "  --udp STREAM=PORT       lines in UDP datagrams\n"
+        "  --post STREAM           rows posted to --http\n"
+        "  --topic STREAM=PATTERN  messages from the broker at --mqtt\n"
+        "  --influx yes            InfluxDB line protocol and queries at "
+        "--http\n"
+        "\n"
+        "Common options:\n"
+        "  --config FILE           read options from FILE as KEY = VALUE "
+        "lines\n"
+        "  --state DIR             store the data in DIR\n"
+        "  --keep-days N           delete data older than N days (default: "
+        "keep all)\n"
+        "  --http PORT             serve the dashboard and the HTTP API on "
+        "127.0.0.1\n"
+        "  --mqtt URL              connect to the broker at "
+        "mqtt[s]://HOST[:PORT]\n"
+        "  --rule RULE             raise an alert, as in 'hot: oven:temp > 250 "
+        "for 10m'\n"
+        "  --ntfy URL              send notifications to an ntfy topic\n"
+        "  --forward URL           also send all rows to InfluxDB or another "
+        "recorder\n"
+        "  --show                  print the effective configuration\n"
+        "  --test                  print the first row of each stream and "
+        "store nothing\n"
+        "\n"
+        "Examples:\n"
+        "  qresd --follow oven=oven.csv --keep-days 90 --http 7380\n"
+        "  qresd --mqtt mqtt://localhost --topic 'plugs=tele/+device/SENSOR'\n"
+        "  qresd --http 8086 --influx yes\n"
+        "\n"
+        "`qresd --help TOPIC` explains an option, such as keep-size, or one of "
+        "these:\n"
+        "  sources, configuration, timestamps, storage, alerts, "
+        "notifications,\n"
+        "  heartbeat, http, mqtt, battery, forwarding, swarm, privacy, all\n",
     .help_tail =
         "A SOURCE is --stdin, --follow, --udp, --post, --topic or --influx. "
         "Streams\n"
@@ -298,7 +341,7 @@ make_program(struct cli_option options[SETTING_KEYS]) {
     return program;
 }
 
-bool qresd_print_help(const char *topic) {
+bool qresd_print_help(const char *topic, bool falls_back) {
     static char texts[SETTING_KEYS][HELP_SIZE];
     struct cli_option options[SETTING_KEYS];
     const struct cli_program program = make_program(options);
@@ -317,6 +360,10 @@ bool qresd_print_help(const char *topic) {
     if (topic != NULL && strcmp(topic, "settings") == 0) {
         settings_describe(stdout);
     } else if (!cli_print_topic(&line, topic)) {
+        if (falls_back) {
+            (void)cli_print_topic(&line, NULL);
+            (void)fflush(stdout);
+        }
         qresd_usage_error(line.message);
         return false;
     }
@@ -415,6 +462,9 @@ bool qresd_options_parse(struct qresd_options *options, int count,
     is_valid =
         cli_parse(&line, options) && (options->help || options->version ||
                                       complete_settings(options, line.message));
+    if (line.after_final != NULL && line.after_final[0] != '-') {
+        options->help_topic = line.after_final;
+    }
     uplink_settings_free(&options->early);
     if (!is_valid) {
         qresd_usage_error(line.message);

@@ -13,6 +13,7 @@ struct qresd_options {
     const char *config;           /* the last configuration file; or NULL */
     const char *uplink_stream;    /* of the last --uplinks; or NULL */
     struct uplink_settings early; /* the schemas before the first --uplinks */
+    const char *help_topic;       /* the word after --help; or NULL */
     bool show;
     bool test;
     bool check_notifications;
@@ -30,10 +31,11 @@ bool qresd_options_parse(struct qresd_options *options, int count,
                          char **words);
 
 /*
- * Implements `qresd help [man|bash|settings]`; `topic` may be NULL. Returns
- * false after logging a usage error.
+ * Implements `qresd help [TOPIC|man|bash|settings]`; `topic` may be NULL.
+ * Returns false after logging a usage error, which follows the summary if
+ * `falls_back`.
  */
-bool qresd_print_help(const char *topic);
+bool qresd_print_help(const char *topic, bool falls_back);
 
 /* Logs the reason with a pointer to --help. */
 void qresd_usage_error(const char *reason);

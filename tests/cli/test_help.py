@@ -153,18 +153,22 @@ def check_choices(name: str, text: str, choices: Choices, build: Path,
             shell(f"{line} {chosen}", build, work)
 
 
-def check_command(name: str, choices: Choices, build: Path) -> str:
+def check_command(name: str, choices: Choices, build: Path, topic: str = "") -> str:
     """Returns the help of the command and of its actions."""
     with tempfile.TemporaryDirectory() as directory:
         work = Path(directory)
         make_inputs(work)
-        text = shell(f"{name} --help", build, work)
+        text = shell(f"{name} --help {topic}", build, work)
+        assert text == shell(f"{name} -h {topic}", build, work), "-h differs"
         assert text.startswith(f"Usage: {name} "), text
         for line in text.splitlines():
             assert len(line) <= 79 and line == line.rstrip(), f"bad line: {line}"
-        options = re.findall(r"^  (?:-\w, |    )?(--[\w-]+)", text, re.MULTILINE)
+        summary, has_index, _ = text.partition("\nAll options:\n")
+        options = re.findall(r"^  (?:-\w, |    )?(--[\w-]+)", summary, re.MULTILINE)
         assert len(options) == len(set(options)), f"duplicate option in {options}"
         check_examples(name, text, build, work)
+        if has_index:
+            return check_command(name, choices, build, "all")
         actions = text.partition("\nActions:\n")[2]
         for action in re.findall(r"^  ([a-z]+)  ", actions, re.MULTILINE):
             text += check_command(f"{name} {action}", choices, build)

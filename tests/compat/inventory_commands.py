@@ -136,7 +136,7 @@ def setting_keys(qresd, file):
 def settings(qresd):
     """The options in the help, and the keys that work in a file and as options."""
     usage = run(qresd, "--help").stdout.decode()
-    for option in re.findall(r"^  (--[a-z-]+)", usage, re.MULTILINE):
+    for option in re.findall(r"(?:^ |[;,]) (--[a-z-]+)", usage, re.MULTILINE):
         yield f"setting {option}"
     for file in sorted((STORED / "settings").iterdir()):
         yield from setting_keys(qresd, file)

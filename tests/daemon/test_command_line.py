@@ -47,6 +47,7 @@ def reports_usage_errors(work):
     for words, message in [
             ("--stdn a", 'unknown option --stdn; did you mean "--stdin"?'),
             ("-stdin a", 'unknown option -stdin; did you mean "--stdin"?'),
+            ("-http 0", 'unknown option -http; did you mean "--http"?'),
             ("--te", "ambiguous option --te; use one of --test, --tend"),
             ("--=a", "unknown option --"),
             ("--nonsense --help", "unknown option --nonsense"),
@@ -73,10 +74,37 @@ def simulator_suggests_corrections(work):
         assert done.returncode == 2 and message in done.stderr, (words, done)
 
 
+def described_options(text):
+    return re.findall(r"^  (?:-h, )?(--[a-z-]+)", text, re.M)
+
+
+def short_help_leads_to_every_option(work):
+    def helped(*words):
+        done = run(work, "qresd", *words)
+        assert done.returncode == 0 and not done.stderr, (words, done)
+        return done.stdout
+
+    short, options = helped("--help"), described_options(helped("--help", "all"))
+    assert short == helped("-h") == helped("help") == helped("--help", "--state", "x")
+    assert short.count("\n") <= 66, short
+    summary, index = short.split("\nAll options:\n")
+    assert re.findall(r"--[a-z-]+", index) == options, index
+    assert set(re.findall(r"--[a-z-]+", summary)) <= set(options), summary
+    *topics, last = re.findall(r"\w+", summary.rpartition(":")[2])
+    sections = "".join(helped("-h", topic) for topic in topics)
+    assert last == "all" and described_options(sections) == options[:-2], sections
+    assert helped("--help", "keep-size") == helped("help", "storage")
+    # Release 0.6 ignored the word, so the exit code is 0.
+    done = run(work, "qresd", "--help", "none")
+    assert (done.returncode, done.stdout) == (0, short), done
+    assert "unknown help topic 'none'" in done.stderr, done
+
+
 def manual_lists_every_option(work):
-    options = re.findall(r"^  (--[a-z-]+)", run(work, "qresd", "--help").stdout, re.M)
+    options = described_options(run(work, "qresd", "--help", "all").stdout)
     manual = run(work, "qresd", "help", "man").stdout
-    listed = re.findall(r"^\.TP\n\\fB(--[a-z-]+)", manual.replace("\\-", "-"), re.M)
+    listed = re.findall(r"^\.TP\n(?:\S+, )?\\fB(--[a-z-]+)",
+                        manual.replace("\\-", "-"), re.M)
     assert "--privacy-days" in options and listed == options, listed
     assert ".SH SIGNALS" in manual
     if shutil.which("mandoc"):
@@ -203,9 +231,9 @@ def requires_a_token_beyond_loopback(work):
 
 
 CASES = (accepts_released_spellings, reports_usage_errors,
-         simulator_suggests_corrections, manual_lists_every_option,
-         completes_options_and_choices, listens_on_names, listens_on_ipv6,
-         requires_a_token_beyond_loopback)
+         simulator_suggests_corrections, short_help_leads_to_every_option,
+         manual_lists_every_option, completes_options_and_choices, listens_on_names,
+         listens_on_ipv6, requires_a_token_beyond_loopback)
 
 
 if __name__ == "__main__":

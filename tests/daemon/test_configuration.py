@@ -217,13 +217,13 @@ def every_setting_is_shown_and_read_back(work: Path) -> None:
 
 
 def help_has_the_defaults_and_the_released_order(work: Path) -> None:
-    usage = run(work, "qresd", "--help").stdout
+    usage = run(work, "qresd", "--help", "all").stdout
     # The completion keeps the order of the table, which decides what a prefix means.
     completion = run(work, "qresd", "help", "bash").stdout
     options = re.findall(r"--([a-z-]+)", re.findall(r"list='(--.*?)'", completion)[-1])
-    listed = re.findall(r"^  --(\S+)", usage, re.MULTILINE)
+    listed = re.findall(r"^  (?:-h, )?--(\S+)", usage, re.MULTILINE)
     assert sorted(listed) == sorted(options), listed
-    other = re.findall(r"^  --(\S+)", usage.split("\nOther:\n")[1], re.MULTILINE)
+    other = re.findall(r"^  (?:-h, )?--(\S+)", usage.split("\nOther:\n")[1], re.M)
     assert other == ["help", "version"], "add new options to help_sections"
     assert options[:len(RELEASED.split())] == RELEASED.split(), "add new rows last"
     shown = dict(shown_values(show(work, "join = j\nprivacy = 2\n")))

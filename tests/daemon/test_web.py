@@ -366,8 +366,8 @@ def gives_no_other_files() -> None:
 
 def lists_all_settings() -> None:
     """Each option that is one, and of its files the names alone."""
-    helped = run_program("qresd", "--help", check=True).stdout
-    options = set(re.findall(r"^  --([a-z-]+)", helped, re.MULTILINE))
+    helped = run_program("qresd", "--help", "all", check=True).stdout
+    options = set(re.findall(r"^  (?:-h, )?--([a-z-]+)", helped, re.MULTILINE))
     with tap.temporary_directory() as folder:
         token = Path(folder) / "token"
         token.write_text("0123456789abcdef0123\n")

@@ -19,10 +19,11 @@ ESCAPES = {r"\-": "-", r"\e": "\\", r"\&": "", r"\(aq": "'", r"\(ga": "`",
            r"\fB": "", r"\fI": "", r"\fR": ""}
 # The first column of the tables in these sections; others depend on their rows.
 TERM_HEADINGS = {"EXIT STATUS": "Status", "SIGNALS": "Signal", "FILES": "Path"}
-# Text that is set as code: quoted commands, options, paths, file extensions,
+# Text that is set as code: quoted commands, options, URLs, paths, file extensions,
 # environment variables, settings and placeholders with punctuation.
 CODE = re.compile(r"""`[^`]*`
     | (?<![\w-]) (?: --[a-z][a-z-]* | -[a-z]\b | \$[A-Z_]+ | \[stream\ NAME\]
+                   | [a-z]+(?:\[s\])?://[^\s,;)]*[^\s,;).]
                    | [~.]?/[\w./]*\w | \.[a-z]+\b | NAME\[\S*\.\.\. | %d\S*
                    | [\w.]+=[^\s;]*[\w%] | \w+_\w+ )""", re.VERBOSE)
 
@@ -162,10 +163,11 @@ def make_page(program: str, manual: str) -> str:
     blocks = parse(manual)
     start = blocks.index(Block("SH", ["DESCRIPTION"]))
     summary = blocks[1].lines[0].split(" - ")[1]
+    topic = " all" if program == "qresd" else ""
     parts = [f"# {program}",
              paragraph([f"Command-line reference for `{program}`, the {summary}.",
-                        f"`man {program}` and `{program} --help` contain the same",
-                        "information."])]
+                        f"`man {program}` and `{program} --help{topic}` contain the",
+                        "same information."])]
     if Block("SH", ["OPTIONS"]) in blocks:
         synopsis = [" ".join(block.lines).replace("`", "") for block in blocks[3:start]]
         parts.append(fenced("text", synopsis))

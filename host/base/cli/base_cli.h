@@ -56,7 +56,7 @@ struct cli_option_group {
 struct cli_command {
     const char *name;
     const char *operands; /* as in the usage line */
-    const char *purpose;  /* one line, starting with a lower-case letter */
+    const char *purpose;  /* one line, without a final full stop */
     /*
      * The description in the help and the manual page: one paragraph per line.
      * A line with a tab is a list item, "term\tdefinition".
@@ -101,9 +101,14 @@ struct cli_program {
 
     /* Ends with the section whose `names` is NULL. NULL: a single list. */
     const struct cli_section *sections;
-    const char *help_head;   /* above the list of commands or options */
-    const char *help_tail;   /* below it */
-    const char *examples;    /* of the program; the format of a command's */
+    const char *help_head; /* above the list of commands or options */
+    const char *help_tail; /* below it */
+    const char *examples;  /* of the program; the format of a command's */
+    /*
+     * NULL, or the text of a short help, between `help_head` and the names of
+     * all options. The complete help is then the topic `all`.
+     */
+    const char *summary;
     const char *manual_head; /* roff, from .TH to the generated sections */
     const char *manual_description; /* roff, follows the commands' synopsis */
     const char *manual_tail;        /* roff, follows commands and options */
@@ -145,7 +150,8 @@ struct cli_line {
     const char *
         *words; /* after the command's name; operands move to the front */
     size_t word_count;
-    size_t operand_count;           /* out */
+    size_t operand_count;    /* out */
+    const char *after_final; /* out: the word after an OPTION_FINAL; or NULL */
     char message[CLI_MESSAGE_SIZE]; /* out: the usage error */
 };
 
@@ -179,8 +185,10 @@ void cli_print_command_help(const struct cli_program *program,
 void cli_print_manual(const struct cli_program *program);
 
 /*
- * Implements `PROGRAM help [COMMAND|man|bash]`; `topic` may be NULL. Returns
- * false with a message in `line` if there is no such topic.
+ * Implements `PROGRAM help [COMMAND|man|bash]`; `topic` may be NULL. A program
+ * without commands has the topic `all`, and a section is a topic under each
+ * word of its title and the name of each of its options. Returns false with a
+ * message in `line` if there is no such topic.
  */
 bool cli_print_topic(struct cli_line *line, const char *topic);
 

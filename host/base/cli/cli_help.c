@@ -5,11 +5,24 @@
  */
 #include "base_cli_private.h"
 
+#include <ctype.h>
 #include <stdio.h>
+#include <strings.h>
 
 #define HELP_WIDTH     79
 #define DEFAULT_LABEL  "(default: "
 #define HELP_HEAD_SIZE 80 /* bytes for "-o, --output OUT" */
+
+/* Finds a word in a list separated by spaces, in any case; NULL if absent. */
+static const char *find_word(const char *list, const char *word) {
+    for (const char *at = list; *at != '\0'; at = cli_choice_next(at)) {
+        if ((size_t)cli_choice_size(at) == strlen(word) &&
+            strncasecmp(at, word, strlen(word)) == 0) {
+            return at;
+        }
+    }
+    return NULL;
+}
 
 /* Orders the entries of a section. SIZE_MAX: the entry is in another one. */
 static size_t rank_in_section(const struct cli_program *program, size_t section,
@@ -21,13 +34,10 @@ static size_t rank_in_section(const struct cli_program *program, size_t section,
     size_t i = 0;
 
     for (; sections != NULL && sections[i].names != NULL; i++) {
-        for (const char *at = sections[i].names; *at != '\0';
-             at = cli_choice_next(at)) {
-            if ((size_t)cli_choice_size(at) == strlen(name) &&
-                strncmp(at, name, strlen(name)) == 0) {
-                return i == section ? (size_t)(at - sections[i].names)
-                                    : SIZE_MAX;
-            }
+        const char *at = find_word(sections[i].names, name);
+
+        if (at != NULL) {
+            return i == section ? (size_t)(at - sections[i].names) : SIZE_MAX;
         }
     }
     return i == section ? index : SIZE_MAX;
@@ -132,7 +142,10 @@ static void print_option(const struct cli_program *program, unsigned command,
     int width = 0;
 
     for (size_t i = 0; i < cli_option_count(program); i++) {
-        has_letters |= cli_option_at(program, i)->letter != 0;
+        const struct cli_option *other = cli_option_at(program, i);
+
+        /* A final -h alone does not justify a column for letters. */
+        has_letters |= other->letter != 0 && other->kind != OPTION_FINAL;
     }
     for (size_t i = 0; i < cli_option_count(program); i++) {
         int size = write_head(cli_option_at(program, i), has_letters, head);
@@ -158,15 +171,17 @@ static bool repeats_name(const struct cli_program *actions, size_t index) {
     return false;
 }
 
-/* An index; the help of each action explains its own options. */
-static void print_option_index(const struct cli_program *actions) {
+/* Only the names; the help of an action or a topic explains them. */
+static void print_option_index(const struct cli_program *program) {
+    struct cli_program options = *program;
     int column = 0;
 
-    for (size_t i = 0; i < cli_option_count(actions); i++) {
-        struct cli_option option = *cli_option_at(actions, i);
+    options.command_count = 0; /* so that the listing has the options */
+    for (struct cli_listing at = {0}; cli_listing_next(&options, &at);) {
+        struct cli_option option = *cli_option_at(program, at.index);
         char head[HELP_HEAD_SIZE];
 
-        if (repeats_name(actions, i)) {
+        if (repeats_name(program, at.index)) {
             continue;
         }
         option.argument = NULL;
@@ -186,8 +201,18 @@ static void print_examples(const char *examples) {
     }
 }
 
-/* Lists the commands, or else the options. */
-static void print_listing(const struct cli_program *program) {
+static bool has_topic(const struct cli_section *section, const char *topic) {
+    return find_word(section->title, topic) != NULL ||
+           (section->names != NULL && find_word(section->names, topic) != NULL);
+}
+
+/*
+ * Lists the commands, or else the options: all, or the sections of a topic.
+ * Returns false if there are none.
+ */
+static bool print_listing(const struct cli_program *program,
+                          const char *topic) {
+    bool is_found = false;
     int width = 0;
 
     for (unsigned i = 0; i < program->command_count; i++) {
@@ -196,9 +221,16 @@ static void print_listing(const struct cli_program *program) {
         width = size > width ? size : width;
     }
     for (struct cli_listing at = {0}; cli_listing_next(program, &at);) {
-        if (at.title != NULL) {
-            (void)printf("\n%s:\n", at.title);
+        if (topic != NULL &&
+            (program->sections == NULL ||
+             !has_topic(&program->sections[at.section], topic))) {
+            continue;
         }
+        if (at.title != NULL) {
+            (void)printf("%s%s:\n", topic == NULL || is_found ? "\n" : "",
+                         at.title);
+        }
+        is_found = true;
         if (program->command_count != 0) {
             (void)printf("  %-*s  %s\n", width,
                          program->commands[at.index].name,
@@ -207,6 +239,7 @@ static void print_listing(const struct cli_program *program) {
             print_option(program, 0, cli_option_at(program, at.index));
         }
     }
+    return is_found;
 }
 
 void cli_print_command_help(const struct cli_program *program,
@@ -216,11 +249,11 @@ void cli_print_command_help(const struct cli_program *program,
 
     (void)printf("Usage: %s %s [OPTION...]%s%s\n\n%c%s.\n", program->name,
                  own->name, own->operands[0] != '\0' ? " " : "", own->operands,
-                 own->purpose[0] - 'a' + 'A', own->purpose + 1);
+                 (toupper)((unsigned char)own->purpose[0]), own->purpose + 1);
     print_description(own->text);
     if (actions != NULL) {
         (void)printf("\nActions:\n");
-        print_listing(actions);
+        (void)print_listing(actions, NULL);
         (void)printf("\nOptions that one or more actions accept:\n");
         print_option_index(actions);
         print_examples(own->examples);
@@ -242,23 +275,38 @@ void cli_print_help(const struct cli_program *program) {
     if (program->sections == NULL) {
         (void)puts(program->command_count != 0 ? "\nCommands:" : "\nOptions:");
     }
-    print_listing(program);
+    (void)print_listing(program, NULL);
     print_examples(program->examples);
     (void)printf("\n%s", program->help_tail);
 }
 
+static bool print_option_topic(struct cli_line *line, const char *topic) {
+    if (strcmp(topic, "all") == 0) {
+        cli_print_help(line->program);
+    } else if (!print_listing(line->program, topic)) {
+        (void)snprintf(
+            line->message, sizeof line->message,
+            "unknown help topic '%.200s': expected man or bash, all, "
+            "an option's name without dashes, or a listed topic",
+            topic);
+        return false;
+    }
+    return true;
+}
+
 bool cli_print_topic(struct cli_line *line, const char *topic) {
-    if (topic == NULL) {
+    if (topic == NULL && line->program->summary != NULL) {
+        (void)printf("%s\n%s\nAll options:\n", line->program->help_head,
+                     line->program->summary);
+        print_option_index(line->program);
+    } else if (topic == NULL) {
         cli_print_help(line->program);
     } else if (strcmp(topic, "man") == 0) {
         cli_print_manual(line->program);
     } else if (strcmp(topic, "bash") == 0) {
         cli_print_completion(line->program);
     } else if (line->program->command_count == 0) {
-        (void)snprintf(line->message, sizeof line->message,
-                       "unknown help topic '%.200s': expected man or bash",
-                       topic);
-        return false;
+        return print_option_topic(line, topic);
     } else if (cli_find_command(line, topic)) {
         cli_print_command_help(line->program, line->command);
     } else {

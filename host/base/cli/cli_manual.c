@@ -50,10 +50,12 @@ static void print_roff(const char *text) {
     }
 }
 
-/* Prints a phrase that starts with a lower-case letter as a sentence. */
+/* Prints a phrase as a sentence. */
 static void print_roff_sentence(const char *phrase) {
-    (void)putchar(phrase[0] - 'a' + 'A');
-    print_roff(phrase + 1);
+    if ((islower)((unsigned char)*phrase)) {
+        (void)putchar((toupper)((unsigned char)*phrase++));
+    }
+    print_roff(phrase);
     (void)fputs(".\n", stdout);
 }
 

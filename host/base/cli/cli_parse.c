@@ -246,8 +246,8 @@ static bool parse_letters(struct cli_parser *parser, const char *word) {
         const struct cli_option *option = find_letter(parser, *at);
         const char unknown[] = {'-', *at, '\0'};
 
-        if (option == NULL) {
-            /* The whole word may be a long option that lacks a dash. */
+        /* The whole word may be a long option that lacks a dash: -http. */
+        if (option == NULL || (option->kind == OPTION_FINAL && at[1] != '\0')) {
             return at == word + 1
                        ? reject_option(parser, word, strcspn(word, "="))
                        : reject_option(parser, unknown, 2);
@@ -307,6 +307,8 @@ bool cli_parse(struct cli_line *line, void *target) {
             return false;
         }
     }
+    line->after_final =
+        parser.next < line->word_count ? line->words[parser.next] : NULL;
     return parser.has_help || parser.is_final || check_operand_count(line);
 }
 

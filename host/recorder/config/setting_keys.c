@@ -155,8 +155,8 @@ const struct setting_key setting_keys[] = {
                 "used."},
     {"join", "FILE", TOPIC_SWARM, 1, .type = "path", .put = setting_store_join,
      .get = get_join, .can_repeat = true,
-     .help = "join a swarm with a join file from `qres swarm init`; may be "
-             "given twice, for a swarm and a neighbourhood"},
+     .help = "join a swarm with a join file from `qres swarm create` or "
+             "`init`; may be given twice, for a swarm and a neighbourhood"},
     {"listen", "PORT", TOPIC_SWARM, 2, TEXT("address"), OF(listen),
      .check = setting_check_listen, .initial = "7300", .applies = has_swarm,
      .help = "listen for swarm peers on UDP PORT or ADDRESS:PORT; the node of "
