@@ -36,6 +36,8 @@ nav:
       - guides/recovery.md
   - Recorder:
       - guides/run-the-recorder.md
+      - guides/container.md
+      - guides/upgrade.md
       - guides/recorder-input.md
       - guides/mqtt.md
       - guides/query-the-recorder.md

@@ -20,8 +20,11 @@ describe() {
     sed "s/@VERSION@/$version/" "$here/config.yaml.in" >"$1/config.yaml"
     cp -R "$here/translations" "$here/icon.png" "$tree/CHANGELOG.md" "$1"
     # Links into the manual would be broken in Home Assistant.
-    sed 's/ (\[details\]([^)]*))//; s/\[\([^]]*\)\]([^)]*)/\1/g' \
-        "$tree/docs/guides/home-assistant.md" >"$1/DOCS.md"
+    {
+        sed -n '/^## Install the add-on/,$p' "$tree/docs/guides/container.md"
+        echo
+        sed -n '/^## Connect the integration/,$p' "$tree/docs/guides/home-assistant.md"
+    } | sed 's/ (\[details\]([^)]*))//; s/\[\([^]]*\)\]([^)]*)/\1/g' >"$1/DOCS.md"
 }
 
 # The Supervisor would hide an add-on with an invalid value, and only log why.
