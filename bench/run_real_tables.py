@@ -63,8 +63,9 @@ geometric means, with the number of QRES wins in parentheses. Level 1 is
 README_LEAD = """\
 On [{held_out[0]} tables kept out of tuning](bench/results/real_tables.md), the smallest
 result of OpenZL, Pcodec, Vortex, Parquet and xz is on average {held_out[1]} times as
-large as that of the default level, which wins on {held_out[2]}. On {tuning[0]} tables
-used in tuning, the factor is {tuning[1]}, with {tuning[2]} wins.
+large as that of the default level, which wins on {held_out[2]}.
+For tuned Parquet alone, the factor is {held_out[3]}. On {tuning[0]} tables
+used in tuning, the factors are {tuning[1]} and {tuning[3]}, with {tuning[2]} wins.
 """
 
 
@@ -117,9 +118,11 @@ def report(options: argparse.Namespace, versions: str) -> Iterator[str]:
 def write_lead(page: str) -> None:
     """Copies the default level's summaries into the README."""
     held_out, tuning, *_ = (
-        (count, f"{float(lead):.2f}", wins)
-        for count, lead, wins in re.findall(
-            r"(?s)wins of (\d+).*?\| default \| (\S+) \| (\d+)", page
+        (count, f"{float(lead):.2f}", wins, f"{float(parquet):.2f}")
+        for count, lead, wins, parquet in re.findall(
+            r"wins of (\d+).*Parquet \| xz \|\n.*\n"
+            r"\| default \| (\S+) \| (\d+) .*\| (\S+) \(\d+\) \|[^|]*\|\n",
+            page,
         )
     )
     block = README_LEAD.format(held_out=held_out, tuning=tuning)

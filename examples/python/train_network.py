@@ -79,7 +79,7 @@ def run_member(member: int, members: int) -> None:
         policy = swarm.policy()
         assert policy is not None
         digest = hashlib.sha256(b"".join(array.tobytes() for array in together))
-        print(f"step {swarm.last.step if swarm.last else '-'}: "
+        print(f"step {swarm.last.applied_steps if swarm.last else 0}: "
               f"alone {accuracy(alone, test):.1%}, "
               f"together {accuracy(together, test):.1%}, "
               f"sent {policy.sent_bytes} bytes, "
