@@ -3,12 +3,14 @@
 
 Usage: check_layers.py [TREE]. The tables are tools/layers.txt for core and
 tools/host_layers.txt for host; the rules for what lies above are below.
-tools/portable.txt lists the files that may not use the operating system.
+tools/portable.txt lists the files that may not use the operating system, and
+tools/products.txt those that may call settled code.
 """
 
 import re
 from fnmatch import fnmatchcase
 
+import products
 import tree
 
 # What core may take from the compiler; string.h only for the mem functions.
@@ -40,6 +42,8 @@ INCLUDE = re.compile(r'^\s*#\s*include\s*(["<])([^">]+)[">]', re.MULTILINE)
 EXTERNAL = re.compile(r"^(?=\w)[\w *]*?\b([a-z]\w*)(?:\([^;{}]*\) \{|[][\w]* =)",
                       re.MULTILINE)
 NAME = re.compile(r"(?<![\w.>])(?<!struct )(\w+_\w+|\w+(?=\())")
+STATIC = re.compile(r"^static\b[^(=;]*", re.MULTILINE)
+WORD = re.compile(r"\w+")
 
 
 def includes(path):
@@ -126,6 +130,41 @@ def check_parts(root, sources, report):
                 report.fault(path, 0, f"{part} may not use {name} of {owners[name]}")
 
 
+def check_products(root, report):
+    """Each source has one product, and settled products get no new callers."""
+    table, allowed = products.read(root)
+    texts = {path.relative_to(root).as_posix(): tree.text(path)
+             for top in products.SOURCES for path in tree.files(root / top, ".c")}
+    owners, faults = products.assign(table, list(texts))
+    settled, active = {}, set()
+    for path, product in owners.items():
+        names = set(EXTERNAL.findall(STATIC.sub("", texts[path])))
+        if product.is_settled:
+            settled.update(dict.fromkeys(names, product.name))
+        else:
+            active |= names
+    watched = settled.keys() - active  # programs share names such as main
+    unused = set(allowed)
+    for path, product in owners.items():
+        # Most sources do not even mention such a name, and need no parsing.
+        if product.is_settled or watched.isdisjoint(WORD.findall(texts[path])):
+            continue
+        names = (watched.intersection(NAME.findall(tree.bare(texts[path])))
+                 - tree.own_names(texts[path]))
+        permits = {pattern for pattern in allowed if products.matches(pattern, path)}
+        if names and not permits:
+            faults.append((path, f"may not use {min(names)} of the settled product "
+                           f"{settled[min(names)]}; see {products.TABLE}"))
+        elif names:
+            unused -= permits
+    faults += [(products.TABLE, f"{''.join(pattern)} calls no settled code; remove it")
+               for pattern in sorted(unused)]
+    if tree.text(root / products.PAGE) != products.page_with_table(root, table):
+        faults.append((products.PAGE, "out of date; run tools/products.py"))
+    for path, message in faults:
+        report.fault(path, 0, message)
+
+
 def check_client(path, inner, report):
     """Who reads by reading.h is a client of qres-files.h, as others are."""
     found = list(includes(path))
@@ -161,6 +200,7 @@ def main():
     host_parts = tree.host_parts(root)
     sources = host_sources(root, report)
     check_parts(root, sources, report)
+    check_products(root, report)
     sim = inner_headers(root / "sim")
     for path in tree.files(root, ".c", ".h"):
         parts = path.relative_to(root).parts
