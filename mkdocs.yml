@@ -54,7 +54,6 @@ nav:
       - guides/faulty-sensors.md
       - guides/forecast.md
   - Devices:
-      - guides/radio-formats.md
       - guides/uplink-firmware.md
       - guides/receive-uplinks.md
       - guides/firmware.md
@@ -63,8 +62,6 @@ nav:
       - guides/run-a-flower-app.md
       - guides/run-a-swarm.md
       - guides/swarm-privacy.md
-      - guides/predictors-and-genes.md
-      - guides/simulate.md
   - Concepts:
       - concepts/architecture.md
       - concepts/durability.md
@@ -75,7 +72,6 @@ nav:
   - Reference:
       - reference/qres.md
       - reference/qresd.md
-      - reference/qres-sim.md
       - reference/configuration.md
       - reference/http-api.md
       - reference/influxql.md
@@ -87,11 +83,11 @@ nav:
       - reference/input-formats.md
       - reference/data-types.md
       - reference/state-directory.md
+      - reference/uplinks.md
       - reference/training.md
-      - reference/other-swarms.md
+      - reference/private-training.md
       - reference/limits.md
       - reference/compatibility.md
-      - reference/scenarios.md
       - reference/claims.md
       - reference/glossary.md
       - reference/specifications.md
@@ -104,3 +100,10 @@ nav:
       - SECURITY.md
       - Dashboard: web/README.md
       - Sample data: samples/README.md
+  - Settled features:
+      - guides/radio-formats.md
+      - reference/other-swarms.md
+      - guides/predictors-and-genes.md
+      - guides/simulate.md
+      - reference/qres-sim.md
+      - reference/scenarios.md
