@@ -55,6 +55,10 @@ def files_of(data, name):
     return [data / f"{name}.csv"]
 
 
+def level_name(number):
+    return ("fast", "edge", "best", "archive", "quick")[int(number)]
+
+
 def levels(qres):
     """The levels that the command offers, as its shell completion lists them."""
     text = subprocess.run([qres, "help", "bash"], capture_output=True,

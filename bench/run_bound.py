@@ -89,13 +89,14 @@ the other codecs are compression ratios: float32 bytes divided by compressed byt
   the same bounds. The last is Pcodec at level 12 on quantised values.
 - **ideal**: the ratio calculated from the code length of an experimental mixing
   model on quantised values. That experiment writes no file.
-- **QRES / ideal**: the ratio of level 2 divided by the ideal ratio.
+- **QRES / ideal**: the ratio of level `best` divided by the ideal ratio.
 """
 
 
 def write(results, levels, peers, out):
     print(INTRODUCTION, file=out)
-    print("| bound | dataset | " + " | ".join(f"level {x}" for x in levels)
+    print("| bound | dataset | " + " | ".join(
+        f"level {figures.level_name(x)}" for x in levels)
           + " | max error / bound | SZ3 | zfp | quantised + pco-12 | ideal "
           "| QRES / ideal |", file=out)
     print("|---|---|" + "---:|" * (len(levels) + 6), file=out)

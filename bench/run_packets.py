@@ -117,7 +117,7 @@ Written by `bench/run_packets.py build/release/qres`. All round trips were verif
 
 Each packet holds 256 rows of all columns of a dataset. Values are compression
 ratios: float32 bytes divided by packet bytes, including the header and CRC-16.
-Packets use level 1 unless stated.
+Packets use level `edge` unless stated.
 
 - **cold**: packets that can each be decoded alone.
 - **warm**: packets that can be decoded only after the previous one.
@@ -128,8 +128,8 @@ Packets use level 1 unless stated.
 - **best other codec**: the best stored result for blocks of 256 samples, from
   `bench/peers.csv`.
 
-| dataset | cold | warm | cold, trained on 25% | cold, level 0 | \
-warm, level 0 | link, bytes | best other codec |"""
+| dataset | cold | warm | cold, trained on 25% | cold, level fast | \
+warm, level fast | link, bytes | best other codec |"""
 
 
 def write_table(results, peers, means, out):

@@ -50,21 +50,21 @@ INTRODUCTION = """\
 Written by `bench/run_predictors.py build/release/qres`.
 
 Values are bits per sample, so lower is better. The residuals of each predictor are
-encoded with the range coder of level 1, using a separate coder state and residual
-scale. Except in the level 1 column, floats that do not lie on a decimal grid are
+encoded with the range coder of level `edge`, using a separate coder state and residual
+scale. Except in the level `edge` column, floats that do not lie on a decimal grid are
 converted to 30-bit integers.
 
 - **last value**: predicts that the previous sample repeats.
 - **second difference**: extrapolates a line through the previous two samples.
-- **model**: the predictor bank of level 0. It uses whichever of the NLMS predictor
+- **model**: the predictor bank of level `fast`. It uses whichever of the NLMS predictor
   and the two simple predictors has recently been the most accurate.
-- **level 1**: complete files, including headers. They also use cross-column
+- **level edge**: complete files, including headers. They also use cross-column
   prediction and coefficients stored in each page.
 - **change**: the column to its left, relative to the better simple predictor.
 - **anomaly score**: the sum of the anomaly scores, which estimate the bits needed
   for each sample, relative to the bits that the model actually uses.
 
-| dataset | last value | second difference | model | change | level 1 | change | \
+| dataset | last value | second difference | model | change | level edge | change | \
 anomaly score |"""
 
 
@@ -83,7 +83,7 @@ def write_table(results, out):
               f"{100 * (sums['surprise_bits'] / 8 / sums['coded_bytes'] - 1):+.1f} % |",
               file=out)
     print(f"\nThe model beats both simple predictors on {wins[0]} of "
-          f"{len(results)} datasets, and level 1\non {wins[1]}. "
+          f"{len(results)} datasets, and level `edge`\non {wins[1]}. "
           "The anomaly score is within 3% of the actual size on "
           f"{sum(1 for s in results.values() if abs(off(s)) < 0.03)}.",
           file=out)

@@ -96,7 +96,7 @@ INTRODUCTION = """\
 Written by `bench/run_prior.py build/release/qres build/release/bench/train_prior`.
 
 A *prior* supplies the entropy coder's initial probabilities. Each dataset is
-compressed as float32 at level 1, with row groups of 256 and 16,384 rows. Percentages
+compressed as float32 at level `edge`, with row groups of 256 and 16,384 rows. Percentages
 are changes in file size, so negative is better. They exclude the 23 bytes that
 identify a prior in a file.
 

@@ -85,7 +85,7 @@ formula rounds to the float type. All values are sizes in bytes.
 
 - **packets**: all cold packets of 256 rows. A cold packet can be decoded alone.
 - **link**: the configuration that both ends hold in advance to decode the packets.
-- **file**: a compressed file at level 1.
+- **file**: a compressed file at level `edge`.
 
 For comparison, the unconverted int32 readings need {0:,} bytes as packets, {1:,}
 for the link and {2:,} as a file.

@@ -58,8 +58,7 @@ the positions of remarks are not counted, which favours these codecs.
 
 Sizes are in bytes. Ratios divide a competitor's size by that of QRES, so above 1
 favours QRES; **best** is the smallest competitor for each table. Summaries give
-geometric means, with the number of QRES wins in parentheses. Level 1 is
-`--level edge`, and level 2 is `--level best`."""
+geometric means, with the number of QRES wins in parentheses."""
 README_LEAD = """\
 On [{held_out[0]} tables kept out of tuning](bench/results/real_tables.md), the smallest
 result of OpenZL, Pcodec, Vortex, Parquet and xz is on average {held_out[1]} times as
@@ -93,7 +92,9 @@ def report(options: argparse.Namespace, versions: str) -> Iterator[str]:
 
     commands = {"before": [options.before]} if options.before else {}
     commands["default"] = [options.qres]
-    commands |= {f"level {one}": [options.qres, "--level", one] for one in "12"}
+    commands |= {
+        f"level {one}": [options.qres, "--level", one] for one in ("edge", "best")
+    }
     commands = {name: [*words, "--threads", "1"] for name, words in commands.items()}
     benchmark = Benchmark(commands, options.cache, versions)
     if not options.only:

@@ -90,15 +90,15 @@ The compression ratio is float32 bytes divided by file bytes, with row groups of
 {rows:,} rows. Speeds are MB of float32 per second of CPU time, on one core of a
 shared machine ({processor}).
 
-- **level 1**, **level 0**: QRES ratios. Bold values match or beat both other codecs.
-- **level 1, narrowest type**: the ratio relative to the narrowest integer type that
+- **level edge**, **level fast**: QRES ratios. Bold values match or beat both other codecs.
+- **level edge, narrowest type**: the ratio relative to the narrowest integer type that
   holds the sensor's decimal values, instead of float32.
 - **zstd -19**: the ratio on the raw bytes of each column, measured in the same run.
 - **pco-12**: the stored ratio of Pcodec at level 12, from `bench/peers.csv`.
 
-| dataset | level 1 | level 0 | level 1, narrowest type | zstd -19 | pco-12 | \
-level 1 encode, MB/s | level 1 decode, MB/s | level 0 encode, MB/s | \
-level 0 decode, MB/s |"""
+| dataset | level edge | level fast | level edge, narrowest type | zstd -19 | pco-12 | \
+level edge encode, MB/s | level edge decode, MB/s | level fast encode, MB/s | \
+level fast decode, MB/s |"""
 
 
 def write_tables(results, pco, out):
@@ -120,11 +120,12 @@ def write_tables(results, pco, out):
             [results[name, 1, DEFAULT]["own"] for name in SETS],
             [results[name, 1, DEFAULT]["zstd"] for name in SETS],
             [pco["pco-12", name] for name in SETS])) + " | | | | |", file=out)
-    print(f"\nLevel 1 matches or beats zstd -19 on {zstd_wins} of {len(SETS)} "
+    print(f"\nLevel `edge` matches or beats zstd -19 on {zstd_wins} of {len(SETS)} "
           f"datasets, and pco-12 on {pco_wins}.\n", file=out)
     print("## Compression ratio by row group size\n", file=out)
     print("| dataset | " + " | ".join(
-        f"level {level}, {group} rows" for level in (1, 0) for group in GROUPS)
+        f"level {level}, {group} rows" for level in ("edge", "fast")
+        for group in GROUPS)
         + " |", file=out)
     print("|---|" + "---:|" * (2 * len(GROUPS)), file=out)
     for name in SETS:
@@ -140,7 +141,7 @@ def main():
     with open(HERE / "results" / "sets.md", "w") as out:
         write_tables(results, pco, out)
     zstd_wins, pco_wins = wins(results, pco)
-    print(f"level 1 matches or beats zstd -19 on {zstd_wins} datasets, and "
+    print(f"level `edge` matches or beats zstd -19 on {zstd_wins} datasets, and "
           f"pco-12 on {pco_wins}")
     if "--check" in sys.argv:
         return zstd_wins < ZSTD_WINS or pco_wins < PCO_WINS

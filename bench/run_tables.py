@@ -65,7 +65,7 @@ first.
 def write(rows, levels, means, out):
     print(INTRODUCTION, file=out)
     print("| file | CSV | xz -9e |" + "".join(
-        f" level {level} | / xz |" for level in levels), file=out)
+        f" level {figures.level_name(level)} | / xz |" for level in levels), file=out)
     print("|---|---:|---:|" + "---:|---:|" * len(levels), file=out)
     for name, size, xz, coded in sorted(
             rows, key=lambda row: -row[3][levels[-1]] / row[2]):

@@ -243,10 +243,10 @@ def measure_packets(board):
 def packet_lines(options):
     """The Markdown table of packets."""
     yield ("| Packet CPU | Build | Flash: encoder / decoder / both / "
-           "cross-column encoder | RAM per channel: level 0 / level 1 / "
-           "cross-column | RAM per link: encoder / decoder | Stack at level 1: "
-           "encoder / decoder | Instructions per sample at level 0: encode / "
-           "decode | At level 1: encode / decode | Cross-column: encode / "
+           "cross-column encoder | RAM per channel: level fast / level edge / "
+           "cross-column | RAM per link: encoder / decoder | Stack at level edge: "
+           "encoder / decoder | Instructions per sample at level fast: encode / "
+           "decode | At level edge: encode / decode | Cross-column: encode / "
            "decode |")
     yield "|---|---|---|---|---|---|---|---|---|"
     for cpu in options.cpu:

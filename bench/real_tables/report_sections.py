@@ -101,7 +101,7 @@ class Benchmark:
             rivals = self.cached(key, partial(lossless_rivals.array_sizes, arrays))
             cases.append(Case(name, sizes, rivals))
         yield format_means(cases)
-        yield format_sizes(cases, "level 1")
+        yield format_sizes(cases, "level edge")
 
     def bounded_case(
         self, name: str, array: Array, bounds: Array

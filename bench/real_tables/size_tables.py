@@ -53,8 +53,8 @@ def format_means(cases: list[Case]) -> str:
 def format_cliffs(cases: list[Case]) -> str:
     rows = []
     for title, level, others, ratio in (
-        ("default / level 1", "default", ["level 1"], 1.15),
-        ("level 2 / smaller of both", "level 2", ["default", "level 1"], 1.01),
+        ("default / level edge", "default", ["level edge"], 1.15),
+        ("level best / smaller of both", "level best", ["default", "level edge"], 1.01),
     ):
         ratios = [
             case.qres[level] / min(case.qres[one] for one in others) for case in cases
