@@ -123,7 +123,7 @@ void qres_page_take(struct page *page, const int64_t *cells) {
     page->scale = qres_model_scale(page->values, page->value_count);
 }
 
-void qres_page_prepare(struct page *page, const int64_t *cells) {
+static void prepare_page(struct page *page, const int64_t *cells) {
     qres_page_take(page, cells);
     qres_page_segments_find(page);
 }
@@ -340,7 +340,7 @@ int qres_page_observe(const struct qres_page_input *input, void *work,
     state.observer = observer;
     state.observed = context;
     qres_writer_init(&out, state.trial, 8 * input->count);
-    qres_page_prepare(&state, input->cells);
+    prepare_page(&state, input->cells);
     (void)qres_page_range_encode(&state, input->cells, &out);
     return QRES_OK;
 }

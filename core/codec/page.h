@@ -127,10 +127,9 @@ struct page {
 
 int qres_page_init(struct page *page, const struct qres_column *column,
                    size_t count, void *work);
-/* Marks and integers, then those of segments; prepare does both. */
+/* Marks and integers, then those of segments. */
 void qres_page_take(struct page *page, const int64_t *cells);
 void qres_page_segments_find(struct page *page);
-void qres_page_prepare(struct page *page, const int64_t *cells);
 
 /* The first row from `row` on that is not normal, or the end. */
 static inline size_t qres_page_next_mark(const struct page *page, size_t row) {

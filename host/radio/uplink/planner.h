@@ -334,14 +334,10 @@ void planner_capture_free(struct planner_capture *capture);
 /* Writes schema texts. Spec: spec/uplink.md 1.1. */
 
 #define PLANNER_PERIOD_SIZE 32
-#define PLANNER_TIMING_SIZE 96
 #define PLANNER_NO_PRIOR    ((struct uplink_prior){.reach = 26, .scale = 12})
 
 /* Writes a period in the largest unit that divides it, such as "10m". */
 void planner_period_write(int64_t period_ns, char out[PLANNER_PERIOD_SIZE]);
-/* Writes a schema's first entry, such as "10m+3:split:silence:4h". */
-void planner_timing_write(const struct uplink_schema *schema,
-                          char out[PLANNER_TIMING_SIZE]);
 /* Rounds a silence up to what a schema can state. Returns 0 above 31 days. */
 int64_t planner_silence_round(double silence_ns);
 /* Parses a schema's period, or a number of seconds. Returns 0 if invalid. */

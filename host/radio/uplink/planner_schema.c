@@ -87,8 +87,9 @@ int64_t planner_silence_round(double silence_ns) {
                : 0;
 }
 
-void planner_timing_write(const struct uplink_schema *schema,
-                          char out[PLANNER_TIMING_SIZE]) {
+/* Writes a schema's first entry, such as "10m+3:split:silence:4h". */
+static void write_timing(const struct uplink_schema *schema,
+                         char out[ENTRY_SIZE]) {
     const char group[] = {'+', (char)('0' + schema->group), '\0'};
     char period[PLANNER_PERIOD_SIZE];
     char silence[PLANNER_PERIOD_SIZE] = "";
@@ -97,7 +98,7 @@ void planner_timing_write(const struct uplink_schema *schema,
     if (schema->silence_ns != 0) {
         planner_period_write(schema->silence_ns, silence);
     }
-    (void)snprintf(out, PLANNER_TIMING_SIZE, "%s%s%s%s%s", period,
+    (void)snprintf(out, ENTRY_SIZE, "%s%s%s%s%s", period,
                    schema->group != 0 ? group : "",
                    schema->splits ? ":split" : "",
                    schema->silence_ns != 0 ? ":silence:" : "", silence);
@@ -141,7 +142,7 @@ int planner_schema_write(struct uplink_schema *schema, struct fault *fault) {
     char text[(UPLINK_COLUMN_COUNT_MAX + 1) * ENTRY_SIZE];
     size_t size;
 
-    planner_timing_write(schema, text);
+    write_timing(schema, text);
     size = strlen(text);
     for (size_t i = 0; i < schema->column_count; i++) {
         size += write_column(&schema->columns[i], text + size);
