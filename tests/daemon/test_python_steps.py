@@ -291,6 +291,36 @@ def few_changes_among_strangers_are_reported(trial: Trial) -> None:
     assert trial.errors.count("too few changes") == 4
 
 
+def revoked_member_is_not_told_to_wait(trial: Trial) -> None:
+    trial.create(4)
+    trial.run(trial.script(JOIN + """
+    import warnings
+    if member == 3:
+        for words in ("revoke trial 4",
+                      "install --state trial/run/node-01 trial/node-04.revoked"):
+            subprocess.run(["qres", "cert", *words.split()], check=True,
+                           stdout=subprocess.DEVNULL)
+        while "is revoked" not in open("trial/run/node-04.log").read():
+            time.sleep(0.05)
+        try:
+            swarm.average(model, timeout=0.1)
+        except qres.SwarmTimeoutError as error:
+            print(error)
+        qres.swarm_client.RESTART_S = 0.1
+        warnings.simplefilter("error", qres.Notice)
+        try:
+            for _ in swarm.steps(1):
+                swarm.average(model)
+        except qres.Notice as notice:
+            print(notice)
+        open("done", "w").close()
+    await_file("done")
+    """), status=1)  # nothing was trained
+    error, notice = trial.lines
+    assert error.endswith("new join file from `qres swarm replace`"), error
+    assert "is revoked" in notice and notice.endswith("with the new node"), notice
+
+
 CASES = (steps_wait_for_training_that_holds_the_gil, failed_scripts_are_named,
          lone_evaluator_outlasts_the_other_recorders,
          values_that_are_not_finite_are_omitted,
@@ -298,7 +328,7 @@ CASES = (steps_wait_for_training_that_holds_the_gil, failed_scripts_are_named,
          members_abstain_and_evaluate_by_themselves,
          lone_evaluator_ends_with_the_others, lone_evaluator_ends_under_swarm_run,
          loop_outlasts_a_killed_recorder, slow_member_is_named_once,
-         few_changes_among_strangers_are_reported)
+         few_changes_among_strangers_are_reported, revoked_member_is_not_told_to_wait)
 
 if __name__ == "__main__":
     sys.exit(tap.run(CASES, NAMES, fixture=temporary_trial, parallel=2))

@@ -35,6 +35,7 @@ Response = tuple[int, bytes]
 
 LISTED_MAX = 8192  # coefficients; more are packed, which QRES 0.5 does not support
 CHECKED_S = 0.5  # for which a recorder is taken to stay in its swarm
+EXCLUDED = "it needs a new join file"  # in the messages of a revoked or banned node
 
 
 class ChangeConsumed(UsageError):
@@ -245,6 +246,8 @@ class ModelApi:
             return UsageError(message)
         if code in ("body", "initial") and self.policy is None:
             message = f"{message.partition(';')[0]}; {START_FIRST}"
+        if EXCLUDED in message:  # waiting or repeating cannot help
+            message = message.partition(". The submission stays")[0]
         if status == 401:
             problem = "wrong" if self._http.has_token else "missing"
             return SwarmAccessError(f"{self._http.url}: {problem} token; pass the "

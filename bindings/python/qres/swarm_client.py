@@ -21,7 +21,7 @@ import numpy as np
 from .block_sums import ClassSums, announce_release
 from .errors import SwarmTimeoutError, UsageError, notify
 from .local_arrays import LocalArrays
-from .model_api import ChangeConsumed, ModelApi, TrainingEnded
+from .model_api import EXCLUDED, ChangeConsumed, ModelApi, TrainingEnded
 from .projected_model import ProjectedModel, fill
 from .recorder_http import (
     RESPONSE_S,
@@ -647,9 +647,12 @@ class Swarm:
                     causes.add(kind)
                     if AWAITED.search(cause):  # this may be normal in every step
                         self._slow_trainers.add(kind)
+                    outlook = (
+                        "Stop this script, and start it again with the new node"
+                        if EXCLUDED in cause
+                        else "Training continues by itself when this is resolved")
                     notify(f"still waiting after {time.monotonic() - started:.0f} s, "
-                           f"with {step} applied steps: {cause}. Training continues "
-                           "by itself when this is resolved")
+                           f"with {step} applied steps: {cause}. {outlook}")
                 time.sleep(RETRY_INTERVAL_S)
         except ChangeConsumed:
             report_resumption()
