@@ -65,10 +65,16 @@ function namesOf(stream: string, series: string) {
   return display.of({ stream, field, key });
 }
 
+/** Two installations of Home Assistant can have equal entities. The recorder adds the database only to other names. */
+export function withDatabase(name: string, { stream, key }: { stream: string; key: string }): string {
+  const [, database] = /@([^@]+)@[^@]*$/.exec(stream) ?? [];
+  return database && display.of({ stream, key, field: "" }).isEntity ? `${name} (${database})` : name;
+}
+
 export function subjectOf({ kind, stream, series, node }: Pick<Alert, "kind" | "stream" | "series" | "node">): string {
   if (kind === "unprotected") return (series ?? "").replace(/^(rule:[^:]*):.*/s, "$1").replace(/^([^:]*):?/, (_, cause: string) => `${CAUSES[cause] ?? cause} `).trim();
   if (node !== null) return `Node ${node}${series ? `: ${nameLabel(series)}` : ""}`;
-  return SERVICES[kind] ?? namesOf(stream, series ?? "").name;
+  return SERVICES[kind] ?? withDatabase(namesOf(stream, series ?? "").name, { stream, key: splitSeries(series ?? "")[1] });
 }
 
 /** Replaces each FIELD{KEY} in a reason by its display name. */

@@ -45,6 +45,8 @@ interface Family {
 const STATEMENTS_MAX = 60;
 const REQUEST_SIZE = 60000;
 const FAMILY_SIZE = 200;
+/** A larger site loads the names of its fields when they are shown. */
+const NAMED_MAX = 500;
 const DAY_MS = 86400000;
 /** The recorder forgets the behaviour of a series after this time without readings. */
 const FORGOTTEN_MS = 30 * DAY_MS;
@@ -127,8 +129,9 @@ export async function readSensors(signal: AbortSignal, stream?: string): Promise
     const current = await readLatest(families, "WHERE time <= now() + 1d", signal);
     latest = [...new Map([...latest, ...current].map((one) => [idOf(one), one])).values()];
   }
-  // Also the states of entities, whose rows would otherwise appear with their IDs first.
-  await display.load(latest.map((one) => (one.field === "value" || one.field === "state" ? one : { ...one, field: "" })));
+  // Also the states of entities, whose rows would otherwise appear with their IDs first. Units decide which rows a card has.
+  const isNamed = ({ field }: Reading): boolean => latest.length <= NAMED_MAX || field === "value" || field === "state";
+  await display.load(latest.map((one) => (isNamed(one) ? one : { ...one, field: "" })));
   return latest.map((one) => ({ ...one, isOverdue: behaviours.get(idOf(one))?.is_overdue || one.time < now - FORGOTTEN_MS }));
 }
 

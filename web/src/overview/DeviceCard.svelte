@@ -4,13 +4,14 @@
   import { idOf } from "../explore/series";
   import Status from "../marks/Status.svelte";
   import { LOOKS } from "../states";
-  import { count, duration, roughlyAgo } from "../words";
+  import { count } from "../words";
   import { timestamp } from "../zone.svelte";
   import { collapsedRows, rowLabel, subjectOf, type Card, type Row } from "./cards";
+  import { describeContact } from "./devices";
   import Icon from "./Icon.svelte";
   import Reasons from "./Reasons.svelte";
   import SensorRow from "./SensorRow.svelte";
-  import type { Period, Sparkline } from "./sparklines";
+  import { rangeOf, type Period, type Sparkline } from "./sparklines";
 
   interface Props {
     card: Card;
@@ -19,35 +20,27 @@
     lines: Map<string, Sparkline> | undefined;
     /** By the recorder's clock. */
     now: number;
+    showsGroup: boolean;
     ontoggle: () => void;
   }
-  const { card, rows, period, lines, now, ontoggle }: Props = $props();
+  const { card, rows, period, lines, now, showsGroup, ontoggle }: Props = $props();
 
   const { device, title } = $derived(card);
-  const isCurrent = $derived(Math.abs(now - period.to) < (period.to - period.from) / 4);
-  const when = $derived(isCurrent ? period.span : { start: period.from, end: period.to });
+  const when = $derived(rangeOf(period, now));
   const hiddenCount = $derived(card.rows.length - rows.length);
-  /** A card spans only the 4 px rows of the grid that it needs, so short ones leave no holes. */
-  let height = $state(0);
-
-  function describeContact(time: number): string {
-    const age = (now - time) / 1000;
-    return age < -60 ? `Timestamps ${duration(-age)} ahead` : `Last contact ${roughlyAgo(age)}`;
-  }
+  const origin = $derived([showsGroup && card.group, device && !`${title} `.startsWith(`${device.stream} `) && device.stream].filter(Boolean));
 </script>
 
 <article
   class="panel"
   class:urgent={card.need === "alert"}
   style:--accent={card.state === "healthy" ? undefined : `var(${LOOKS[card.state].colour})`}
-  style:grid-row="span {Math.round(height / 4) + 3}"
-  bind:offsetHeight={height}
 >
   <div class="ends">
     <Icon kind={subjectOf(card)} />
     <h3>
       {#if device && rows.length > 0}<a href={exploreLink(device, when)}>{title}</a>{:else}{title}{/if}
-      {#if device && !`${title} `.startsWith(`${device.stream} `)}<span>{device.stream}</span>{/if}
+      {#if origin.length > 0}<span>{origin.join(", ")}</span>{/if}
     </h3>
     {#if device}<p class="states"><Status state={card.state} /></p>{/if}
   </div>
@@ -66,8 +59,8 @@
       </button>
     {/if}
     {#if rows.length > 0}
-      {#if device}<span title={timestamp(device.time)}>{describeContact(device.time)}</span>{/if}
-      <span class="period">{isCurrent ? "last" : "its last"} {period.label}</span>
+      {#if device}<span title={timestamp(device.time)}>{describeContact(device, now, "Last contact ")}</span>{/if}
+      <span class="period">{when === period.span ? "last" : "its last"} {period.label}</span>
     {:else}
       No readings are stored yet
     {/if}
@@ -112,6 +105,7 @@
     color: var(--ink2);
   }
   ul {
+    margin-bottom: auto;
     display: grid;
     grid-template-columns: fit-content(55%) minmax(40px, 1fr) fit-content(45%);
     gap: 2px 12px;

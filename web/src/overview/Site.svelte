@@ -9,19 +9,22 @@
   import { readSensors, type Sensor } from "../health/archive";
   import { Polled } from "../health/polled.svelte";
   import PinnedCharts from "../pins/PinnedCharts.svelte";
+  import { loadPreference, savePreference } from "../preference";
   import type { Said } from "../recorder";
   import { diskWarning, loadFigures, type Figures } from "../storage/figures";
   import { count } from "../words";
-  import { arrangeCards, collapsedRows, filterCards, type Card } from "./cards";
+  import { arrangeCards, arrangeSections, collapsedRows, filterCards, sliceSections, splitEntities, type Card } from "./cards";
   import DeviceCard from "./DeviceCard.svelte";
   import { awaitedDevices, conditionFinder, currentDevices, groupDevices } from "./devices";
+  import DeviceTable from "./DeviceTable.svelte";
   import FirstSteps from "./FirstSteps.svelte";
   import { loadSparklines, periodOf, type Sparkline } from "./sparklines";
   import Summary from "./Summary.svelte";
 
   const { said }: { said: Said } = $props();
 
-  const PAGE_SIZE = 24;
+  const PAGE_SIZES = { cards: 24, table: 200 };
+  const VIEW_KEY = "qres-overview";
   const sensors = new Polled<Sensor[]>();
   const lines = new Polled<Map<string, Sparkline>>();
   const storage = new Polled<Figures>();
@@ -39,10 +42,22 @@
   const cards = $derived(devices?.length ? arrangeCards([...devices, ...awaitedDevices(stored, said)], conditionOf) : []);
 
   const filter = $derived(address.get("filter") ?? "");
-  const matching = $derived(filterCards(cards, filter));
-  const pageCount = $derived(Math.ceil(matching.length / PAGE_SIZE));
+  /** Unless the user has chosen, the table appears if only it has room for all devices on one page. */
+  const view = $derived.by(() => {
+    const chosen = address.get("view") ?? loadPreference(VIEW_KEY);
+    if (chosen === "cards" || chosen === "table") return chosen;
+    return cards.length > PAGE_SIZES.cards && splitEntities(cards).length <= PAGE_SIZES.table ? "table" : "cards";
+  });
+  const pageSize = $derived(PAGE_SIZES[view]);
+  const matching = $derived(view === "table" ? splitEntities(filterCards(cards, filter)) : filterCards(cards, filter));
+  const sections = $derived(
+    view === "table" || cards.some(({ group }) => group) ? arrangeSections(matching) : [{ heading: "", isUrgent: false, cards: matching }],
+  );
+  const pageCount = $derived(Math.ceil(matching.length / pageSize));
   const page = $derived(Math.max(Math.min(address.number("page") ?? 1, pageCount), 1));
-  const shown = $derived(matching.slice((page - 1) * PAGE_SIZE, page * PAGE_SIZE).map(layOut));
+  const paged = $derived(sliceSections(sections, (page - 1) * pageSize, pageSize));
+  const laidOut = $derived(view === "cards" ? paged.map((section) => ({ ...section, cards: section.cards.map(layOut) })) : []);
+  const shown = $derived(laidOut.flatMap(({ cards }) => cards));
   const plotted = $derived(JSON.stringify(shown.map((one) => [one.card.id, one.period, one.sensors.map(({ name }) => name)])));
 
   // A rule must not seem to fire on the value before.
@@ -78,6 +93,12 @@
     heading?.scrollIntoView({ block: "nearest" });
   }
 
+  function setView(name: string): void {
+    savePreference(VIEW_KEY, name);
+    address.note("view", name);
+    address.note("page", null);
+  }
+
   function setFilter(text: string): void {
     address.note("filter", text || null);
     address.note("page", null);
@@ -92,19 +113,30 @@
 {#if cards.length > 0}
   <div class="bar" bind:this={heading}>
     <h2>Devices</h2>
-    <input class="field" type="search" placeholder="Filter by name, field or state" aria-label="Filter devices" bind:value={() => filter, setFilter} />
+    <div role="group" aria-label="View">
+      <button class="quiet" aria-pressed={view === "cards"} onclick={() => setView("cards")}>Cards</button>
+      <button class="quiet" aria-pressed={view === "table"} onclick={() => setView("table")}>Table</button>
+    </div>
+    <input class="field" type="search" placeholder="Filter by name, group, field or state" aria-label="Filter devices" bind:value={() => filter, setFilter} />
   </div>
-  <div class="cards">
-    {#each shown as { card, rows, period } (card.id)}
-      <DeviceCard {card} {rows} {period} lines={lines.value} {now} ontoggle={() => expanded.delete(card.id) || expanded.add(card.id)} />
-    {:else}
-      <p>No device matches this filter.</p>
-    {/each}
-  </div>
+  {#if matching.length === 0}
+    <p>No device matches this filter.</p>
+  {:else if view === "table"}
+    <DeviceTable sections={paged} {now} />
+  {/if}
+  {#each laidOut as section, i (i)}
+    {#if section.heading}<h2>{section.heading}</h2>{/if}
+    <div class="cards">
+      {#each section.cards as { card, rows, period } (card.id)}
+        {@const ontoggle = () => expanded.delete(card.id) || expanded.add(card.id)}
+        <DeviceCard {card} {rows} {period} lines={lines.value} {now} showsGroup={section.isUrgent} {ontoggle} />
+      {/each}
+    </div>
+  {/each}
   {#if pageCount > 1}
     <div class="bar pager">
       <button class="framed" disabled={page === 1} onclick={() => turnTo(page - 1)}>Previous</button>
-      <p>{count((page - 1) * PAGE_SIZE + 1)} to {count((page - 1) * PAGE_SIZE + shown.length)} of {count(matching.length)}</p>
+      <p>{count((page - 1) * pageSize + 1)} to {count(Math.min(page * pageSize, matching.length))} of {count(matching.length)}</p>
       <button class="framed" disabled={page === pageCount} onclick={() => turnTo(page + 1)}>Next</button>
     </div>
   {/if}
@@ -117,7 +149,6 @@
     display: flex;
     flex-wrap: wrap;
     align-items: baseline;
-    justify-content: space-between;
     gap: 4px 20px;
   }
   h2 {
@@ -129,12 +160,11 @@
   }
   input {
     flex: 0 1 260px;
+    margin-left: auto;
   }
   .cards {
     display: grid;
     grid-template-columns: repeat(auto-fill, minmax(min(340px, 100%), 1fr));
-    grid-auto-rows: minmax(4px, auto);
-    align-items: start;
-    column-gap: 12px;
+    gap: 12px;
   }
 </style>

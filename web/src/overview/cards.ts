@@ -1,6 +1,7 @@
 /* cards.ts: arranges devices as cards. Entities of Home Assistant share a card, with a row for each. */
+import { behaviourOf } from "../behaviour";
 import { display } from "../display.svelte";
-import { isHandled } from "../health/alerts";
+import { isHandled, withDatabase } from "../health/alerts";
 import type { Sensor } from "../health/archive";
 import { groupBy } from "../health/group";
 import { RULE_STATES } from "../health/tables";
@@ -22,6 +23,8 @@ export interface Row extends Condition {
 export interface Card extends Condition {
   id: string;
   title: string;
+  /** Such as a room; may be empty. */
+  group: string;
   /** A card of entities has none. */
   device?: Device;
   rows: Row[];
@@ -34,6 +37,8 @@ const ENTITIES_SHOWN = 8;
 const OTHERS = "Other entities";
 
 const byNeed = (a: { need: Need }, b: { need: Need }): number => NEEDS.indexOf(a.need) - NEEDS.indexOf(b.need);
+const byUrgency = (a: Card, b: Card): number => byNeed(a, b) || rank(a.state) - rank(b.state);
+export const isAlarming = ({ need }: { need: Need }): boolean => need !== "none" && need !== "rule";
 const merge = (all: Condition[]): Condition => ({ alerts: all.flatMap(({ alerts }) => alerts), checks: all.flatMap(({ checks }) => checks) });
 const statesIn = ({ alerts, checks }: Condition): State[] =>
   [...alerts.map(({ state }) => state), ...checks.map(({ state }) => RULE_STATES[state])].filter((state) => state !== "healthy");
@@ -48,19 +53,19 @@ function needOf({ alerts, checks }: Condition): Need {
 
 const toRow = (device: Device, sensor: Sensor, condition: Condition): Row => ({ ...condition, device, sensor, need: needOf(condition) });
 
-function toCard(id: string, title: string, rows: Row[], own = merge([])): Card {
+function toCard(id: string, title: string, group: string, rows: Row[], own = merge([])): Card {
   const all = merge([own, ...rows]);
   const overdue = rows.filter(({ sensor }) => sensor.isOverdue);
   const isStale = overdue.length === rows.length || overdue.some(({ checks }) => checks.length > 0);
   const quiet = rows.length === 0 ? "waiting" : isStale ? "stale" : "healthy";
-  return { ...own, id, title, rows: rows.sort(byNeed), state: worstState(all) ?? quiet, need: needOf(all) };
+  return { ...own, id, title, group, rows: rows.sort(byNeed), state: worstState(all) ?? quiet, need: needOf(all) };
 }
 
 function deviceCard(device: Device, conditionOf: ConditionOf): Card {
   const sensors = [...device.sensors];
   if (sensors.length > FIELDS_SHOWN) sensors.sort((a, b) => +a.isOverdue - +b.isOverdue || prominence(a.field) - prominence(b.field));
   const rows = sensors.map((sensor) => toRow(device, sensor, conditionOf(device, sensor)));
-  return { ...toCard(device.id, device.names.device, rows, conditionOf(device)), device };
+  return { ...toCard(device.id, device.names.device, device.names.group, rows, conditionOf(device)), device };
 }
 
 /** Its state, and any attribute with a rule or an alert. Home Assistant sends many states both as text and as 0 or 1. */
@@ -89,8 +94,9 @@ function joinRoutes(routes: Device[], conditionOf: ConditionOf): Row[] {
   return [toRow(stored, main.sensor, merge([main, state])), ...attributes, ...streamed.filter(({ need }) => need !== "none")];
 }
 
-function groupTitle({ need, device: { names, key } }: Row): string {
-  if (need !== "none" && need !== "rule") return "Alerts and pending rules";
+function groupTitle(row: Row): string {
+  const { names, key } = row.device;
+  if (isAlarming(row)) return "Alerts and pending rules";
   const kind = names.deviceClass || (new Map(tagsOf(key)).get("domain") ?? "");
   return kind.endsWith("sensor") ? OTHERS : kind.charAt(0).toUpperCase() + kind.slice(1).replaceAll("_", " ");
 }
@@ -103,7 +109,7 @@ function entityCards(entities: Row[]): Card[] {
     return kinds.get(title)!.length > 1 || row.need !== "none" || PRIMARY.test(title) ? title : OTHERS;
   });
   return [...groups]
-    .map(([title, rows]) => toCard(title, title === OTHERS && groups.size === 1 ? "Entities" : title, rows))
+    .map(([title, rows]) => toCard(title, title === OTHERS && groups.size === 1 ? "Entities" : title, "", rows))
     .sort((a, b) => prominence(a.title) - prominence(b.title) || b.rows.length - a.rows.length || compare(a.title, b.title));
 }
 
@@ -112,12 +118,53 @@ export function arrangeCards(devices: Device[], conditionOf: ConditionOf): Card[
   // A stream without rows can have the name of an entity.
   const isEntity = ({ names, sensors }: Device): boolean => names.isEntity && sensors.length > 0;
   const entities = groupBy(devices.filter(isEntity), ({ key }) => key);
-  const groups = entityCards([...entities.values()].flatMap((routes) => joinRoutes(routes, conditionOf)));
+  const rows = [...entities.values()].flatMap((routes) => joinRoutes(routes, conditionOf));
+  const groups = [...groupBy(rows, (row) => (isAlarming(row) ? "" : row.device.names.group))].flatMap(([group, own]) =>
+    group ? toCard(`group ${group}`, "Entities", group, own) : entityCards(own),
+  );
   const cards = devices.filter((one) => !isEntity(one)).map((one) => deviceCard(one, conditionOf));
-  return [...groups, ...cards].sort((a, b) => byNeed(a, b) || rank(a.state) - rank(b.state));
+  return [...groups, ...cards].sort(byUrgency);
 }
 
-/** Every word must occur in the names, tags, fields or states of a device or entity. */
+/** A card for each device or entity, as the table lists them. */
+export function splitEntities(cards: Card[]): Card[] {
+  const entities = groupBy(cards.flatMap(({ device, rows }) => (device ? [] : rows)), ({ device }) => device);
+  const own = [...entities].map(([device, rows]) => ({
+    ...toCard(device.id, withDatabase(device.names.device, device), device.names.group, rows),
+    device,
+  }));
+  return [...cards.filter(({ device }) => device), ...own];
+}
+
+export interface Section {
+  heading: string;
+  /** Its cards come from any group. */
+  isUrgent: boolean;
+  cards: Card[];
+}
+
+/** Problems come first, whatever their group. The groups follow by name, and then the devices without one. */
+export function arrangeSections(cards: Card[]): Section[] {
+  const isUrgent = (card: Card): boolean => isAlarming(card) || card.state === "stale";
+  const byTitle = (a: Card, b: Card): number => +!!a.device - +!!b.device || (a.device ? compare(a.title, b.title) : 0);
+  const groups = [...groupBy(cards.filter((one) => !isUrgent(one)).sort(byTitle), ({ group }) => group)]
+    .sort(([a], [b]) => +!a - +!b || compare(a, b))
+    .map(([group, own]) => ({ heading: group || "Other devices", isUrgent: false, cards: own }));
+  const urgent = cards.filter(isUrgent).sort((a, b) => byUrgency(a, b) || byTitle(a, b));
+  if (urgent.length > 0) return [{ heading: "Needs attention", isUrgent: true, cards: urgent }, ...groups];
+  return cards.some(({ group }) => group) ? groups : [{ heading: "", isUrgent: false, cards: groups[0]?.cards ?? [] }];
+}
+
+/** The sections with only `size` of their cards, from number `first` on. */
+export function sliceSections(sections: Section[], first: number, size: number): Section[] {
+  return sections.flatMap((section) => {
+    const cards = section.cards.slice(Math.max(first, 0), Math.max(first + size, 0));
+    first -= section.cards.length;
+    return cards.length > 0 ? { ...section, cards } : [];
+  });
+}
+
+/** Every word must occur in the names, group, tags, fields or states of a device or entity. */
 export function filterCards(cards: Card[], filter: string): Card[] {
   const words = filter.toLowerCase().match(/\S+/g);
   if (!words) return cards;
@@ -126,18 +173,47 @@ export function filterCards(cards: Card[], filter: string): Card[] {
     row.sensor.stream,
     row.sensor.name,
     row.device.names.device,
+    row.device.names.group,
     ...statesIn(row).map((state) => LOOKS[state].label),
   ];
   return cards.flatMap((card) => {
-    if (card.device) return matches([card.title, LOOKS[card.state].label, ...card.rows.flatMap(textsOf)]) ? card : [];
+    if (card.device) return matches([card.title, card.group, LOOKS[card.state].label, ...card.rows.flatMap(textsOf)]) ? card : [];
     const rows = card.rows.filter((row) => matches([card.title, ...textsOf(row)]));
-    return rows.length > 0 ? toCard(card.id, card.title, rows) : [];
+    return rows.length > 0 ? toCard(card.id, card.title, card.group, rows) : [];
   });
 }
 
-/** The rows of a collapsed card. Those with a rule or an alert may make it twice as long. */
-export function collapsedRows({ rows, device }: Card): Row[] {
-  return rows.filter(({ need }, i) => i < (need === "none" ? 1 : 2) * (device ? FIELDS_SHOWN : ENTITIES_SHOWN));
+/** 0 for a measurement that keeps changing. The latest value of a counter, or of a field that rests, tells less. */
+function dullness({ sensor }: Row, unit: string): number {
+  const model = behaviourOf(sensor);
+  // A state with a unit is a quantity that has never been more than 0 or 1, such as an unused input.
+  return model?.kind === "counter" || (model?.kind === "state" && unit) ? 2 : +(model?.can_idle ?? typeof sensor.value !== "number");
+}
+
+/** The most telling first. Among equals the units take turns, so that many fields of one quantity do not hide another. */
+function rankFields(rows: Row[]): Row[] {
+  const tiers = groupBy(rows, (row) => {
+    const { sensor } = row;
+    const { unit } = display.of(sensor);
+    return [+sensor.isOverdue, prominence(sensor.field), dullness(row, unit), +!unit, ` ${unit}`].join("");
+  });
+  return [...tiers]
+    .flatMap(([tier, own]) => own.map((row, turn) => ({ row, turn, tier: parseInt(tier) })))
+    .sort((a, b) => a.tier - b.tier || a.turn - b.turn)
+    .map(({ row }) => row);
+}
+
+/** The most important first. Those with a rule or an alert may make them twice as many. */
+export function mainRows({ rows, device }: Card, size: number): Row[] {
+  const needed = rows.filter(({ need }) => need !== "none").slice(0, 2 * size);
+  const others = rows.filter(({ need }) => need === "none");
+  return [...needed, ...(device ? rankFields(others) : others).slice(0, Math.max(size - needed.length, 0))];
+}
+
+/** The rows of a collapsed card, in the order of the expanded one. */
+export function collapsedRows(card: Card): Row[] {
+  const chosen = new Set(mainRows(card, card.device ? FIELDS_SHOWN : ENTITIES_SHOWN));
+  return card.rows.filter((row) => chosen.has(row));
 }
 
 /** What a card mainly shows, for its icon. */
@@ -149,5 +225,5 @@ export function subjectOf({ device, title, rows }: Card): string {
 export function rowLabel({ device, title }: Card, { sensor }: Row): string {
   const { name, field } = display.of(sensor);
   if (device) return field;
-  return name.toLowerCase().endsWith(` ${title.toLowerCase()}`) ? name.slice(0, -title.length - 1) : name;
+  return withDatabase(name.toLowerCase().endsWith(` ${title.toLowerCase()}`) ? name.slice(0, -title.length - 1) : name, sensor);
 }

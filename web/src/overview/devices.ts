@@ -7,6 +7,7 @@ import { groupBy } from "../health/group";
 import { finder, problemFinder } from "../health/tables";
 import { compare } from "../naming";
 import type { RuleCheck, Said } from "../recorder";
+import { duration, roughlyAgo } from "../words";
 
 /** One set of tags of a stream, or a stream without tags. */
 export interface Device {
@@ -33,6 +34,11 @@ const deviceId = ({ stream, key }: { stream: string; key: string }): string => J
 function toDevice(stream: string, key: string, sensors: Sensor[]): Device {
   const time = Math.max(...sensors.map((one) => one.time));
   return { id: deviceId({ stream, key }), stream, key, names: display.of({ stream, key, field: "" }), sensors, time };
+}
+
+export function describeContact({ time }: Device, now: number, prefix = ""): string {
+  const age = (now - time) / 1000;
+  return age < -60 ? `Timestamps ${duration(-age)} ahead` : prefix + roughlyAgo(age);
 }
 
 export function groupDevices(sensors: Sensor[]): Device[] {

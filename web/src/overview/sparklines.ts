@@ -42,6 +42,11 @@ export function periodOf({ sensors }: { sensors: Sensor[] }): Period {
   return { span, label, from: to - size, to };
 }
 
+/** For a link to Explore: the span if the period is current, or else its times. */
+export function rangeOf({ span, from, to }: Period, now: number): string | { start: number; end: number } {
+  return Math.abs(now - to) < (to - from) / 4 ? span : { start: from, end: to };
+}
+
 /** Older rows may still arrive for a new sensor, so it is asked again. */
 async function loadStarts(sensors: Sensor[], signal: AbortSignal): Promise<void> {
   const young = sensors.filter((one) => (starts.get(idOf(one)) ?? Infinity) > recorderNow() - DAY);
