@@ -166,6 +166,9 @@ def an_error_code_is_no_recovery(shop):
     shop.hold(-127, 48)
     assert shop.hook.kinds() == ["incident"] * 2, shop.hook.accepted
     assert first_number(shop.hook.accepted[-1]) == -127
+    (listed,) = shop.active()
+    assert listed["worst"] == -127 and -5 < listed["other_worst"] < -3, listed
+    assert listed["worst_column"] in listed["columns"], listed
     assert "resolved" not in [each["kind"] for each in shop.feed(12, 17)]
     last = shop.feed(4 * 24, step_s=HOUR)[-1]
     assert re.search(r"worst value -127, and on the other side -[34]", last["message"])

@@ -7,6 +7,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
+#include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -16,6 +18,7 @@
 #include "state_paths.h"
 
 #define JOURNAL_PATH    "%s/alerts/journal"
+#define DISCARDED_NAME  "discarded\t"
 #define COMPACTION_SIZE 131072
 #define PHRASE_MIN      8 /* bytes */
 #define REFERENCE_SIZE  4
@@ -66,6 +69,20 @@ bool alert_journal_line(struct qres_cell file, size_t *at,
     return is_valid;
 }
 
+/* False if the line is of another kind. */
+static bool parse_discarded(const char *line, struct alert_list *list) {
+    int64_t time_s;
+
+    if (strncmp(line, DISCARDED_NAME, strlen(DISCARDED_NAME)) != 0) {
+        return false;
+    }
+    if (scalar_parse_integer(line + strlen(DISCARDED_NAME), list->discarded_s,
+                             ALERT_TIME_MAX_S, &time_s)) {
+        list->discarded_s = time_s;
+    }
+    return true;
+}
+
 bool alert_journal_read(const char *state, struct alert_list *list) {
     struct qres_buffer file = {0};
     int result = state_file_read(STATE_PATH(JOURNAL_PATH, state), &file,
@@ -77,6 +94,7 @@ bool alert_journal_read(const char *state, struct alert_list *list) {
         struct alert alert;
 
         if (alert_journal_line(qres_buffer_view(&file), &at, line) &&
+            !parse_discarded(line, list) &&
             !excursions_parse(line, &excursions) && alert_parse(line, &alert)) {
             excursions_attach(&excursions, &alert);
             (void)alert_list_put(list, &alert);
@@ -162,6 +180,11 @@ static void compact(struct alert_journal *journal, const char *state,
         journal->inode = journal->size = 0;
         alert_list_visit_past(&list, write_record, &rewrite);
         alert_list_visit_active(&list, write_record, &rewrite);
+        if (rewrite.result == QRES_OK && list.discarded_s != 0) {
+            rewrite.result =
+                state_file_print(&rewrite.bytes, DISCARDED_NAME "%" PRId64 "\n",
+                                 list.discarded_s);
+        }
         if (rewrite.result == QRES_OK &&
             state_file_write(path, 0, qres_buffer_view(&rewrite.bytes),
                              &(struct fault){0}) == QRES_OK &&

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base_collections.h"
+#include "wall_clock.h"
 
 #define FIELD_COUNT          8
 #define INCIDENT_FIELD_COUNT 15
@@ -261,10 +262,35 @@ static void unlink_alert(struct alert **link) {
     free(alert);
 }
 
-static void enqueue(struct alert_queue *queue, struct alert *alert) {
+/* A misdated alert must not make all later history seem incomplete. */
+static int64_t include_end(int64_t latest_s, const struct alert *alert) {
+    int64_t now_s = wall_clock_s();
+    int64_t end_s = alert->end_s < now_s ? alert->end_s : now_s;
+
+    return end_s > latest_s ? end_s : latest_s;
+}
+
+int64_t alert_list_discarded_s(const struct alert_list *list) {
+    int64_t latest_s = list->discarded_s;
+
+    for (size_t i = 1; i <= RULE_QUEUE; i++) {
+        if (list->past[i].count == ALERT_PAST_MAX) {
+            latest_s = include_end(latest_s, list->past[i].oldest);
+        }
+    }
+    return latest_s;
+}
+
+static void enqueue(struct alert_list *list, size_t number,
+                    struct alert *alert) {
+    struct alert_queue *queue = &list->past[number];
+
     *(queue->count == 0 ? &queue->oldest : &queue->newest->next) = alert;
     queue->newest = alert;
     if (queue->count == ALERT_PAST_MAX) {
+        if (number != 0) {
+            list->discarded_s = include_end(list->discarded_s, queue->oldest);
+        }
         unlink_alert(&queue->oldest);
     } else {
         queue->count++;
@@ -321,10 +347,10 @@ bool alert_list_put(struct alert_list *list, const struct alert *alert) {
         list->active_count++;
         list->incident_count += is_incident;
     } else {
-        enqueue(&list->past[is_incident ? INCIDENT_QUEUE
-                            : copy->key.kind == ALERT_RULE
-                                ? RULE_QUEUE
-                                : alert_is_fault(copy->key.kind)],
+        enqueue(list,
+                is_incident                    ? INCIDENT_QUEUE
+                : copy->key.kind == ALERT_RULE ? RULE_QUEUE
+                                               : alert_is_fault(copy->key.kind),
                 copy);
     }
     return true;

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "state_file.h"
 #include "wall_clock.h"
 
 #define DAY_S        INT64_C(86400)
@@ -238,10 +239,42 @@ static void adopt_fault(void *context, struct alert *alert) {
     }
 }
 
+/* Only a recorder creates this directory, and a backup does not copy it. */
+static int64_t find_first_run_s(const char *state) {
+    int64_t now_s = wall_clock_s();
+    int64_t created_s = 0;
+    uv_fs_t request;
+
+    if (uv_fs_stat(NULL, &request, STATE_PATH("%s/run", state), NULL) == 0) {
+        created_s = request.statbuf.st_birthtim.tv_sec;
+    }
+    uv_fs_req_cleanup(&request);
+    return created_s >= CLOCK_SET_S && created_s < now_s ? created_s : now_s;
+}
+
+static void find_first_raised(void *context, struct alert *alert) {
+    int64_t *first_s = context;
+
+    if (alert->raised_s >= CLOCK_SET_S && alert->raised_s < *first_s) {
+        *first_s = alert->raised_s;
+    }
+}
+
+int64_t alert_store_complete_from_s(struct alert_store *store) {
+    int64_t discarded_s = alert_list_discarded_s(&store->list);
+    int64_t first_s =
+        store->began_s >= CLOCK_SET_S ? store->began_s : wall_clock_s();
+
+    alert_list_visit_active(&store->list, find_first_raised, &first_s);
+    alert_list_visit_past(&store->list, find_first_raised, &first_s);
+    return discarded_s >= first_s ? discarded_s + 1 : first_s;
+}
+
 void alert_store_open(struct alert_store *store, const char *state) {
     struct fault ignored = {0}; /* without its silence, an alert is sent */
 
     store->state = state;
+    store->began_s = find_first_run_s(state);
     store->incident_version = 1;
     (void)alert_marks_read(&store->marks, state, &ignored);
     (void)alert_journal_read(state, &store->list);

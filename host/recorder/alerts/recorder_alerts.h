@@ -127,6 +127,8 @@ struct alert_list {
         struct alert *newest;
         size_t count;
     } past[4]; /* anomalies and storms, faults, incidents, rules */
+    /* The latest end that has left a full queue, except the first; or 0. */
+    int64_t discarded_s;
 };
 
 const char *alert_kind_name(enum alert_kind kind);
@@ -246,6 +248,7 @@ void mark_change_free(struct mark_change *change);
 struct alert_store {
     const char *state; /* directory */
     struct alert_list list;
+    int64_t began_s;           /* when a recorder first used `state` */
     uint64_t dropped_count;    /* alerts that the list had no room for */
     uint64_t incident_count;   /* reported in this run */
     uint32_t incident_version; /* changes when an incident needs new readings */
@@ -277,6 +280,12 @@ void alert_store_tick(struct alert_store *store, uv_loop_t *loop);
 void alert_store_flush(struct alert_store *store, uv_loop_t *loop);
 /* Saves the rest and frees all. Call it after the loop has ended. */
 void alert_store_close(struct alert_store *store);
+
+/*
+ * The time from which no alert is missing, apart from anomalies and storms.
+ * It is later than the truth where that is not known. Spec: spec/alerts.md 3.
+ */
+int64_t alert_store_complete_from_s(struct alert_store *store);
 
 /* Lists and saves an alert, in place of the active one with its key. */
 void alert_store_put(struct alert_store *store, const struct alert *alert);

@@ -23,6 +23,7 @@ static const char *const phases[] = {"ok", "pending", "firing"};
 struct alert_query {
     struct alert_list *list;
     const struct alert_marks *marks;
+    struct rule_set *rules; /* or NULL */
     const char *state;
     char stream[STREAM_NAME_SIZE]; /* empty: all */
     int64_t from_ms;
@@ -60,8 +61,22 @@ static const char *show_stream(const char *state, const char *stream,
     return stream;
 }
 
-static void write_incident(struct json *json, const struct incident *incident) {
+/* Null unless the text is a number. */
+static void write_number(struct json *json, const char *key,
+                         struct qres_cell text) {
+    double number;
+
+    if (scalar_read_real(text, &number)) {
+        json_exact(json, key, number);
+    } else {
+        json_null(json, key);
+    }
+}
+
+static void write_incident(struct json *json, const struct alert *alert) {
+    const struct incident *incident = &alert->incident;
     const char *list = incident->columns;
+    struct incident_report report;
 
     json_integer(json, "number", incident->number);
     json_open(json, "columns", '[');
@@ -77,6 +92,11 @@ static void write_incident(struct json *json, const struct incident *incident) {
     }
     json_close(json, ']');
     json_bool(json, "is_late", incident->state == INCIDENT_LATE);
+    incident_describe(alert, &report);
+    write_number(json, "worst", qres_cell_of(report.worst));
+    write_number(json, "other_worst", qres_cell_of(report.other_worst));
+    json_text(json, "worst_column",
+              report.worst[0] != '\0' ? report.column : NULL);
 }
 
 static bool has_node(const struct alert_key *key) {
@@ -138,16 +158,24 @@ static void write_marks(struct alert_query *query, const struct alert *alert) {
     }
 }
 
-/* The journal has the value in the text, before any unit. */
-static void write_worst(struct json *json, const struct alert *alert) {
+/* The journal has that of a past alert in the text, before any unit. */
+static void write_worst(struct alert_query *query, const struct alert *alert) {
     const char *words = strstr(alert->text, RULE_WORST_WORDS);
-    const char *value = words != NULL ? words + strlen(RULE_WORST_WORDS) : NULL;
+    struct json *json = &query->json;
+    char number[RULE_VALUE_SIZE];
+    struct qres_cell value = qres_cell_of("");
 
-    if (value != NULL) {
-        json_bytes(json, "worst_value", value, strcspn(value, " "));
+    if (words != NULL) {
+        words += strlen(RULE_WORST_WORDS);
+        value = (struct qres_cell){(const uint8_t *)words, strcspn(words, " ")};
+        json_bytes(json, "worst_value", words, value.size);
     } else {
         json_null(json, "worst_value");
     }
+    if (alert->end_s == ALERT_ACTIVE && query->rules != NULL) {
+        value = qres_cell_of(rule_set_worst(query->rules, &alert->key, number));
+    }
+    write_number(json, "worst", value);
 }
 
 static void write_alert(void *context, struct alert *alert) {
@@ -165,7 +193,7 @@ static void write_alert(void *context, struct alert *alert) {
     }
     json_open(json, NULL, '{');
     if (query->wants_incidents) {
-        write_incident(json, &alert->incident);
+        write_incident(json, alert);
     }
     write_key(query, alert, query->wants_incidents);
     json_integer(json, "start_ms", alert->start_s * 1000);
@@ -176,7 +204,7 @@ static void write_alert(void *context, struct alert *alert) {
     }
     json_text(json, "text", alert->text);
     if (key->kind == ALERT_RULE) {
-        write_worst(json, alert);
+        write_worst(query, alert);
     }
     json_bool(json, "is_grouped",
               incident_role(query->list, alert) != OUTAGE_LEADER);
@@ -343,6 +371,7 @@ void web_alerts(const struct web_call *call) {
     struct alert_query query = {.state = call->web->config.status->state,
                                 .list = &store->list,
                                 .marks = &store->marks,
+                                .rules = call->web->config.hook->rules,
                                 .from_ms = INT64_MIN,
                                 .to_ms = INT64_MAX};
     struct json *json = &query.json;
@@ -370,8 +399,12 @@ void web_alerts(const struct web_call *call) {
             }
             json_close(json, ']');
         }
-        write_rules(&query, call->web->config.hook->rules);
+        write_rules(&query, query.rules);
         write_silences(&query);
+        if (!query.is_active_only) {
+            json_integer(json, "complete_from_ms",
+                         alert_store_complete_from_s(store) * 1000);
+        }
         json_count(json, "dropped", store->dropped_count);
         json_bool(json, "writes", !store->is_failing);
         json_close(json, '}');

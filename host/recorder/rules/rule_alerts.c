@@ -272,6 +272,26 @@ bool rule_set_report(struct rule_set *set, const struct alert_key *key,
     return false;
 }
 
+const char *rule_set_worst(struct rule_set *set, const struct alert_key *key,
+                           char out[RULE_VALUE_SIZE]) {
+    for (const struct rule *rule = rule_set_next(set, NULL); rule != NULL;
+         rule = rule_set_next(set, rule)) {
+        const struct rule_setting *setting = rule->setting;
+        const struct rule_subject subject = {
+            setting->fingerprint, setting->name, key->stream, key->series};
+        const struct rule_series *series =
+            key->node == alert_hash(0, setting->name)
+                ? rule_state_find(&set->state, &subject)
+                : NULL;
+
+        if (series != NULL && series->phase == RULE_FIRING &&
+            !setting->comparison->is_for_states) {
+            return rule_number_text(series->worst, out);
+        }
+    }
+    return "";
+}
+
 /* ---- alerts and events -------------------------------------------------- */
 
 struct alert_key rule_series_key(const struct rule_set *set,

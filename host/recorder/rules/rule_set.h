@@ -351,6 +351,10 @@ void rule_set_note_connection(struct rule_set *set);
 void rule_set_drop(struct rule_set *set, const char *stream,
                    const struct name_table *labels);
 
+/* The worst value so far of an active alert; empty without a threshold. */
+const char *rule_set_worst(struct rule_set *set, const struct alert_key *key,
+                           char out[RULE_VALUE_SIZE]);
+
 /* ---- rule_match.c ------------------------------------------------------- */
 
 void rule_set_put_series(struct rule_set *set, const struct rule_row *row,
