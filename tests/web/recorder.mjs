@@ -34,6 +34,10 @@ export class Recorder {
     await this.#process?.kill();
   }
 
+  async stop() {
+    await this.#process.kill("SIGTERM");
+  }
+
   async end() {
     await this.kill();
     rmSync(this.#folder, { recursive: true, force: true });

@@ -85,6 +85,11 @@ export const display = {
     for (const subject of subjects) [subject, { ...subject, field: "" }].forEach(lookUp);
     await loading;
   },
+  /** The same for a file, in which a placeholder would stay. Throws unless all names are known. */
+  async require(subjects: Subject[]): Promise<void> {
+    await this.load(subjects);
+    if (!subjects.every(lookUp)) throw new Error("the recorder did not send the names and units; try again");
+  },
 };
 
 export const withUnit = (text: string, unit: string): string => (unit ? `${text} ${unit}` : text);

@@ -96,6 +96,7 @@ export interface Alert {
   id?: string;
   rule?: string;
   no_readings?: boolean;
+  worst?: number | null;
   /** Part of an outage that another alert reports. */
   is_grouped?: boolean;
   acknowledged_ms?: number | null;
@@ -146,6 +147,8 @@ export interface Incident extends Omit<Alert, "kind" | "series"> {
   columns: string[];
   kinds: string[];
   is_late: boolean;
+  other_worst?: number | null;
+  worst_column?: string | null;
 }
 
 export interface Alerts {
@@ -154,6 +157,8 @@ export interface Alerts {
   rules?: Rule[];
   silences?: Silence[];
   alerts: Alert[];
+  /** Not in the list of active alerts. */
+  complete_from_ms?: number;
   dropped: number;
   writes: boolean;
 }

@@ -11,6 +11,7 @@
   import { timestamp } from "../zone.svelte";
   import { activeAlerts, activeProblems, affected, alertCount, fromAlert, fromIncident, groupedOutages, groupProblems, handledCounts } from "./alerts";
   import { storedSensors, storedStreams, type StoredSensor, type StoredStream } from "./archive";
+  import ExportAlerts from "./ExportAlerts.svelte";
   import Notifications from "./Notifications.svelte";
   import { Polled } from "./polled.svelte";
   import Table from "./Table.svelte";
@@ -157,13 +158,16 @@
   rows={connectionRows(said)}
   {filter}
 />
+<section class="panel controls" aria-label="Export alerts"><ExportAlerts /></section>
 <Table
   title="Past alerts"
   headers={["Subject", "Reason", "Start", "Duration"]}
   rows={past}
   empty={explain(history, "No alerts have ended yet.")}
   {filter}
-/>
+>
+  {#if !showsFindings && history.value?.complete_from_ms}<span>Complete from {timestamp(history.value.complete_from_ms)}</span>{/if}
+</Table>
 
 <style>
   .controls,

@@ -33,6 +33,10 @@ export interface Problem extends Handling {
   href?: string | undefined;
   start?: number | undefined;
   end?: number | undefined;
+  worst?: number | undefined;
+  /** Of an incident: the extreme on the other side, and the field of both. */
+  otherWorst?: number | undefined;
+  worstField?: string | undefined;
 }
 
 /** A shortened name identifies no series, so its link opens the stream. */
@@ -92,6 +96,7 @@ export function fromAlert(alert: Alert): Problem {
     state: stateOf(alert.no_readings ? "unread" : alert.kind),
     subject: subjectOf(alert),
     series: series ?? "",
+    worst: alert.worst ?? undefined,
     isGrouped: alert.is_grouped,
     // A warning about a rule quotes its selector, which is no series.
     text: withZone(alert.kind === "unprotected" && series?.startsWith("rule:") ? withLabels(alert.text) : withNames(stream, alert.text)),
@@ -107,7 +112,7 @@ export function fromAlert(alert: Alert): Problem {
   return { ...common, noun, href: seriesLink(stream, series ?? "", period) };
 }
 
-export function fromIncident({ device, columns, kinds, is_late, text, ...rest }: Incident): Problem {
+export function fromIncident({ device, columns, kinds, is_late, text, other_worst, worst_column, ...rest }: Incident): Problem {
   const kind = STATES.find((state) => state !== "storm" && kinds.includes(state)) ?? "storm";
   const column = columns.length === 1 && text.startsWith(`${columns[0]}: `) ? columns[0]! : "";
   const notes = [
@@ -115,7 +120,8 @@ export function fromIncident({ device, columns, kinds, is_late, text, ...rest }:
     columns.length > 1 && `affects ${columns.join(", ")}`,
     is_late && "from late rows, so no notification was sent",
   ];
-  return fromAlert({ ...rest, kind, series: column + (device ?? "") || null, text: notes.filter(Boolean).join("; ") });
+  const problem = fromAlert({ ...rest, kind, series: column + (device ?? "") || null, text: notes.filter(Boolean).join("; ") });
+  return { ...problem, otherWorst: other_worst ?? undefined, worstField: worst_column ?? undefined };
 }
 
 /** Replaces findings by their incidents, and omits those that were too weak for one. */

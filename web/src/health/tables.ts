@@ -56,12 +56,17 @@ function amounts(...parts: [value: number | undefined, noun: string, fate: strin
   return parts.flatMap(([value, noun, fate]) => (value ? `${some(value, noun)} ${fate}` : [])).join(", ") || "none";
 }
 
+/** "Rule firing" would be wrong once it has ended. */
+export function alertLabel({ state, series, end }: Problem): string {
+  if (end !== undefined && state === "rule") return "Rule fired";
+  return end !== undefined && state === "unprotected" && series === "gap" ? "Interrupted" : LOOKS[state].label;
+}
+
 export function alertRow(problem: Problem): Row {
-  const { subject, href, state, text, start, end, id, series } = problem;
+  const { subject, href, state, text, start, end, id } = problem;
   const cells = [text, start ? timestamp(start) : "unknown"];
   if (end !== undefined) cells.push(state === "anomaly" && end === start ? "one reading" : duration((end - start!) / 1000));
-  const pastLabel = state === "rule" ? "Rule fired" : state === "unprotected" && series === "gap" ? "Interrupted" : undefined;
-  const label = end === undefined ? undefined : pastLabel;
+  const label = alertLabel(problem);
   return { name: subject, detail: originOf(problem), href, states: [state], label, cells, ...(id && end === undefined && { handling: problem }) };
 }
 
