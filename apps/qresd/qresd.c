@@ -357,6 +357,7 @@ static const struct {
     {CADENCE_SCAN_OPTION, 4, cadence_scan_print},
     {RULE_SCAN_OPTION, 4, rule_scan_print},
     {RULE_REPLAY_OPTION, 10, rule_replay_print},
+    {RULE_PREVIEW_OPTION, 3, rule_preview_print},
     {PINS_OPTION, 1, pins_print},
     {STORAGE_OPTION, STORAGE_ARGUMENT_COUNT, storage_print},
 #ifdef QRES_HAVE_CURL

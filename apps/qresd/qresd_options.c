@@ -120,7 +120,8 @@ static const struct cli_section help_sections[] = {
      "eviction-order "
      "max-streams max-series separate-databases tend trust-clock"},
     {"Detection and alerts",
-     "rule series exec exec-retry notify notify-repeat late-after "
+     "rule series exec exec-retry dashboard-exec notify notify-repeat "
+     "late-after "
      "anomaly-sensitivity anomaly-shape anomaly-peers predictor watch-days"},
     {"Notifications",
      "ntfy ntfy-credentials-file ntfy-ca-file webhook webhook-credentials-file "

@@ -258,7 +258,7 @@ endif()
 if(curl AND http_server)
   recorder_test(alert_model GROUP extended)
   recorder_test(failing_targets GROUP extended)
-  recorder_tests(extended heartbeat routing)
+  recorder_tests(extended dashboard_settings heartbeat routing)
   sized_recorder_test(alert_model recorder test_alert_model.py 200 2000)
 endif()
 

@@ -12,7 +12,7 @@ set(of_host census csv estimate events http lines link masking model_request
             npy proof response restore rewrite settings shape table typed)
 list(APPEND of_host certificates)
 list(APPEND of_host alerts backup_list message notifications rules template)
-list(APPEND of_host continuous inheritance pins)
+list(APPEND of_host continuous dashboard inheritance pins)
 list(APPEND of_host layout patterns)
 list(APPEND of_host series)
 list(APPEND of_host shared_log tombstones damage)

@@ -48,7 +48,8 @@ static void check_rule(const struct qres_buffer *text) {
 
         FUZZ_REQUIRE(name_pattern_matches(selector->target,
                                           qres_cell_of(selector->target)));
-        (void)series_selector_has_tags(selector, qres_cell_of("d=a,id=b_c"));
+        (void)series_selector_has_device(selector, qres_cell_of("d=a,id=b_c"),
+                                         qres_cell_of(""));
         check_schedule(&settings.rules->schedule);
     }
     rule_settings_free(&settings);

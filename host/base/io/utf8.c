@@ -52,6 +52,19 @@ int utf8_escape(struct qres_buffer *out, struct qres_cell *rest, size_t limit) {
     return result;
 }
 
+bool utf8_is_printable(const char *text) {
+    const uint8_t *at = (const uint8_t *)text;
+    const uint8_t *end = at + strlen(text);
+
+    for (size_t step; at != end; at += step) {
+        step = utf8_sequence_size(at, (size_t)(end - at));
+        if (step == 0 || *at < ' ' || *at == 0x7f) {
+            return false;
+        }
+    }
+    return true;
+}
+
 size_t utf8_prefix_size(const uint8_t *text, size_t size, size_t most) {
     if (size <= most) {
         return size;

@@ -18,6 +18,8 @@ struct qres_cell;
 
 /* Size of the sequence at `at`, or 0 if it is invalid or exceeds `rest`. */
 size_t utf8_sequence_size(const uint8_t *at, size_t rest);
+/* Whether it is valid UTF-8 without ASCII control characters. */
+bool utf8_is_printable(const char *text);
 /* The size of the complete characters within the first `most` bytes. */
 size_t utf8_prefix_size(const uint8_t *text, size_t size, size_t most);
 /*

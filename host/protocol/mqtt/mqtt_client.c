@@ -501,6 +501,10 @@ void mqtt_client_update(struct mqtt_client *client) {
     }
 }
 
+void mqtt_client_want_retained(struct mqtt_client *client) {
+    client->config.wants_retained = true;
+}
+
 void mqtt_client_request_retained(struct mqtt_client *client,
                                   const char *topic) {
     const struct string_array *filters = client->config.filters;
@@ -572,6 +576,10 @@ void mqtt_client_discard(struct mqtt_client *client) {
 }
 
 void mqtt_client_update(struct mqtt_client *client) {
+    (void)client;
+}
+
+void mqtt_client_want_retained(struct mqtt_client *client) {
     (void)client;
 }
 

@@ -194,6 +194,8 @@ void mqtt_client_update(struct mqtt_client *client);
  */
 void mqtt_client_request_retained(struct mqtt_client *client,
                                   const char *topic);
+/* Sets `wants_retained` for all later subscriptions. */
+void mqtt_client_want_retained(struct mqtt_client *client);
 /* Queues a copy of a message, also while disconnected; false if it cannot. */
 bool mqtt_client_publish(struct mqtt_client *client, const char *topic,
                          struct qres_cell payload);

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "dashboard_file.h"
 #include "series_settings.h"
 #include "state_paths.h"
 #include "utf8.h"
@@ -354,6 +355,28 @@ static void replace_words(char *out, size_t out_size, const char *text) {
     }
 }
 
+static void apply_dashboard_names(const struct naming *naming,
+                                  struct display_name *out) {
+    char key[DASHBOARD_TEXT_MAX + 1];
+    const struct dashboard_record wanted = {DASHBOARD_DEVICE,
+                                            {naming->stream, key}};
+    const struct dashboard_record *found;
+
+    if (naming->names->dashboard == NULL || naming->key.size >= sizeof key) {
+        return;
+    }
+    (void)snprintf(key, sizeof key, "%.*s", (int)naming->key.size,
+                   (const char *)naming->key.text);
+    found = dashboard_file_find(naming->names->dashboard, &wanted);
+    if (found != NULL) {
+        const char *name = found->values[DASHBOARD_NAME];
+
+        replace_words(out->device, sizeof out->device,
+                      name[0] != '\0' ? name : NULL);
+        ADD_WORDS(out->group, qres_cell_of(found->values[DASHBOARD_GROUP]));
+    }
+}
+
 static void apply_name_settings(const struct naming *naming,
                                 struct display_name *out) {
     struct series_options options =
@@ -400,6 +423,7 @@ void display_name_find(const struct display_names *names, const char *stream,
     out->is_entity = display_key_is_entity(naming.key);
     find_device_name(&naming, out);
     describe_field(&naming, out);
+    apply_dashboard_names(&naming, out);
     apply_name_settings(&naming, out);
     ADD_WORDS(out->name, qres_cell_of(out->device));
     ADD_WORDS(out->name, qres_cell_of(out->field));

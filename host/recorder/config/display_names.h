@@ -12,6 +12,7 @@
 
 #include "store_row.h"
 
+struct dashboard_file;
 struct settings;
 
 #define DISPLAY_SCAN_PREFIX "name\t" /* in the output of the cadence scan */
@@ -50,6 +51,7 @@ struct device_attributes {
 struct display_names {
     const struct settings *settings;
     const char *state;
+    const struct dashboard_file *dashboard;  /* or NULL */
     struct name_table ids;                   /* STREAM, a tab and KEY */
     ARRAY(struct device_attributes) devices; /* numbered like the ids */
     uint64_t recent[256];                    /* see display_names_is_due() */

@@ -357,34 +357,47 @@ struct rule_setting *rule_setting_parse(const char *text, const char **remedy) {
     return rule;
 }
 
+const char *rule_setting_admit(const struct settings *settings,
+                               const struct rule_setting *rule) {
+    struct time_zone *zone = NULL;
+    size_t count = 0;
+
+    if (rule->schedule.count != 0 &&
+        time_zone_open(&zone, "local", &(struct fault){0}) != QRES_OK) {
+        return "its schedule requires the local time zone, which cannot be "
+               "read; install tzdata, and set TZ to a name such as "
+               "Europe/Berlin";
+    }
+    time_zone_close(zone);
+    for (const struct rule_setting *other = settings->rules;
+         other != NULL && !other->is_from_dashboard; other = other->next) {
+        if (strcmp(other->name, rule->name) == 0) {
+            return rule->is_from_dashboard
+                       ? "a rule of the configuration has this name; choose "
+                         "another one"
+                       : "another rule has this name; rename one of them";
+        }
+        if (++count == RULE_COUNT_MAX) {
+            return "a recorder accepts 1,000 rules; omit tags to combine some";
+        }
+    }
+    return NULL;
+}
+
 bool rule_settings_put(const struct setting_key *key, void *target,
                        const char *value, char reason[REASON_SIZE]) {
     struct rule_setting **link = &((struct settings *)target)->rules;
     const char *remedy;
     struct rule_setting *rule = rule_setting_parse(value, &remedy);
-    struct time_zone *zone = NULL;
-    struct fault fault = {0};
 
     (void)key;
-    if (remedy == NULL && rule->schedule.count != 0 &&
-        time_zone_open(&zone, "local", &fault) != QRES_OK) {
-        remedy = "its schedule requires the local time zone, which cannot be "
-                 "read; install tzdata, and set TZ to a name such as "
-                 "Europe/Berlin";
-    }
-    time_zone_close(zone);
-    for (size_t count = 1; remedy == NULL && *link != NULL; count++) {
-        if (strcmp((*link)->name, rule->name) == 0) {
-            remedy = "another rule has this name; rename one of them";
-        } else if (count == RULE_COUNT_MAX) {
-            remedy =
-                "a recorder accepts 1,000 rules; omit tags to combine some";
-        }
-        link = &(*link)->next;
-    }
+    remedy = remedy != NULL ? remedy : rule_setting_admit(target, rule);
     if (remedy != NULL) {
         rule_setting_free_list(rule);
         return setting_refuse(reason, "invalid rule", value, remedy);
+    }
+    while (*link != NULL) {
+        link = &(*link)->next;
     }
     *link = rule;
     return true;
@@ -396,7 +409,7 @@ const char *rule_settings_get(const void *target, size_t index) {
     for (; rule != NULL && index != 0; index--) {
         rule = rule->next;
     }
-    return rule != NULL ? rule->text : NULL;
+    return rule != NULL && !rule->is_from_dashboard ? rule->text : NULL;
 }
 
 void rule_setting_free_list(struct rule_setting *rules) {

@@ -216,11 +216,6 @@ bool series_selector_has_device(const struct series_selector *selector,
     return true;
 }
 
-bool series_selector_has_tags(const struct series_selector *selector,
-                              struct qres_cell key) {
-    return series_selector_has_device(selector, key, qres_cell_of(""));
-}
-
 bool series_selector_matches(const struct series_selector *selector,
                              const char *state, const char *stream,
                              struct qres_cell field, struct qres_cell key,

@@ -79,9 +79,6 @@ struct qres_cell selector_tag_value(const struct selector_tag *tag,
 bool series_selector_has_device(const struct series_selector *selector,
                                 struct qres_cell key,
                                 struct qres_cell device_class);
-/* The same for a device without a class. */
-bool series_selector_has_tags(const struct series_selector *selector,
-                              struct qres_cell key);
 bool name_pattern_matches(const char *pattern, struct qres_cell name);
 
 #endif

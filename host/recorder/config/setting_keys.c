@@ -242,7 +242,8 @@ const struct setting_key setting_keys[] = {
      .help = "require --token-file even if --http listens on a loopback "
              "address"},
     {"http-read-only", "yes|no", TOPIC_HTTP, 8, BOOLEAN, OF(http_read_only),
-     .help = "reject HTTP requests that post rows, or start or stop the node",
+     .help = "reject HTTP requests that post rows, change rules or names, or "
+             "start or stop the node",
      .details = "These are all POST requests other than queries. Cannot be "
                 "combined with `post`."},
     {"key", "STREAM=FIELDS", TOPIC_STREAM,
@@ -690,6 +691,10 @@ const struct setting_key setting_keys[] = {
              "URL, as for ntfy and e-mail",
      .details = "See [Grouping and flapping](../guides/send-notifications.md#"
                 "grouping-and-flapping)."},
+    {"dashboard-exec", "yes|no", TOPIC_HTTP, BOOLEAN, OF(dashboard_exec),
+     .is_quiet = true,
+     .help = "also run the --exec program for rules that were added in the "
+             "dashboard"},
     {.name = NULL},
 };
 

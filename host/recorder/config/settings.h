@@ -192,6 +192,7 @@ struct settings {
     char *heartbeat_interval;
     char *late_after;
     bool anomaly_shape;
+    bool dashboard_exec;
     unsigned max_series;
     bool is_seen[SETTING_KEYS];   /* keys outside streams */
     struct setting_origin origin; /* of keys that are put from now on */
@@ -306,11 +307,16 @@ struct rule_setting {
     const char *targets; /* the names after `to`, with commas; or NULL */
     /* Independent of spacing, quotes, `priority` and `to`. */
     uint64_t fingerprint;
+    bool is_from_dashboard; /* such rules follow the others in the list */
+    bool skips_program;     /* its events must not reach `exec` */
     char text[];
 };
 
 /* Returns a list of one rule, or else NULL and the remedy for the error. */
 struct rule_setting *rule_setting_parse(const char *text, const char **remedy);
+/* NULL if it can run beside the configured rules; otherwise the remedy. */
+const char *rule_setting_admit(const struct settings *settings,
+                               const struct rule_setting *rule);
 void rule_setting_free_list(struct rule_setting *rules);
 
 /* ==== Settings address (settings_address.c) =============================== */

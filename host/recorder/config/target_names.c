@@ -179,32 +179,51 @@ static bool check_name_list(const struct known_names *known, const char *list,
     return false;
 }
 
-bool target_names_check(const struct settings *settings,
-                        char reason[REASON_SIZE]) {
-    struct known_names known = {0};
-
+/* Returns a name that several targets have, or NULL. */
+static const char *list_known_names(const struct settings *settings,
+                                    struct known_names *known) {
     for (const struct remote_setting *at = settings->remotes; at != NULL;
          at = at->next) {
         const char *name = at->options[REMOTE_NAME];
 
-        if (name != NULL && !add_known(&known, name)) {
-            return setting_refuse(reason, "duplicate target name", name,
-                                  "give each target its own name");
+        if (name != NULL && !add_known(known, name)) {
+            return name;
         }
     }
     for (size_t i = 0; i < settings->recipients.count; i++) {
-        (void)add_known(&known, settings->recipients.items[i]);
+        (void)add_known(known, settings->recipients.items[i]);
     }
     for (const struct remote_setting *at = settings->remotes; at != NULL;
          at = at->next) {
         if (at->kind != REMOTE_HEARTBEAT) {
-            (void)add_known(&known, remote_types[at->kind].name);
+            (void)add_known(known, remote_types[at->kind].name);
         }
+    }
+    return NULL;
+}
+
+bool target_names_check_rule(const struct settings *settings,
+                             const struct rule_setting *rule,
+                             char reason[REASON_SIZE]) {
+    struct known_names known = {0};
+
+    (void)list_known_names(settings, &known);
+    return rule->targets == NULL ||
+           check_name_list(&known, rule->targets, rule->name, reason);
+}
+
+bool target_names_check(const struct settings *settings,
+                        char reason[REASON_SIZE]) {
+    struct known_names known = {0};
+    const char *repeated = list_known_names(settings, &known);
+
+    if (repeated != NULL) {
+        return setting_refuse(reason, "duplicate target name", repeated,
+                              "give each target its own name");
     }
     for (const struct rule_setting *rule = settings->rules; rule != NULL;
          rule = rule->next) {
-        if (rule->targets != NULL &&
-            !check_name_list(&known, rule->targets, rule->name, reason)) {
+        if (!target_names_check_rule(settings, rule, reason)) {
             return false;
         }
     }

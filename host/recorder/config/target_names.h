@@ -9,6 +9,8 @@
 
 #include "setting_keys.h"
 
+struct rule_setting;
+
 #define TARGET_NAME_MAX 23
 
 /* In a list, it stands for the value of `notify-to`. Users cannot write it. */
@@ -29,6 +31,10 @@ void target_names_join(char *out, size_t out_size, const char *list);
 
 /* For `ntfy-name` and `webhook-name`. */
 bool target_names_check_name(const char *value, char reason[REASON_SIZE]);
+/* Whether each name after its `to` selects a target. */
+bool target_names_check_rule(const struct settings *settings,
+                             const struct rule_setting *rule,
+                             char reason[REASON_SIZE]);
 /* Whether names are unique, and each name in a list selects a target. */
 bool target_names_check(const struct settings *settings,
                         char reason[REASON_SIZE]);

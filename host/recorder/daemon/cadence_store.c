@@ -145,12 +145,37 @@ static void load_file(struct cadence_store *store, const char *stream) {
     qres_buffer_free(&text);
 }
 
-void cadence_store_open(struct cadence_store *store, struct source_set *set) {
+void cadence_store_list_streams(struct source_set *set,
+                                struct string_array *own) {
     const struct settings *settings = set->settings;
     const char *state = set->config.state;
     struct name_table fed = {0};
     struct dir_list streams;
     const char *stream;
+
+    for (size_t i = 0; i < settings->count; i++) {
+        measurement_input_list(&set->sources[i], &fed);
+    }
+    (void)archive_list_streams(&streams, state);
+    while ((stream = dir_list_next(&streams)) != NULL) {
+        bool is_own =
+            source_set_find(set, stream) != NULL ||
+            (stream_name_is_stored(stream) &&
+             (settings_accept_measurements(settings) ||
+              name_table_find(&fed, qres_cell_of(stream)) != NAME_NONE) &&
+             series_store_exists(state, stream));
+
+        if (is_own && string_array_add(own, stream) != QRES_OK) {
+            break;
+        }
+    }
+    dir_list_close(&streams);
+    name_table_free(&fed);
+}
+
+void cadence_store_open(struct cadence_store *store, struct source_set *set) {
+    const struct settings *settings = set->settings;
+    const char *state = set->config.state;
 
     store->set = set;
     store->start_s = wall_clock_s();
@@ -161,25 +186,13 @@ void cadence_store_open(struct cadence_store *store, struct source_set *set) {
     set->config.hook->is_imported = is_imported;
     for (size_t i = 0; i < settings->count; i++) {
         load_file(store, settings->streams[i].name);
-        measurement_input_list(&set->sources[i], &fed);
     }
-    (void)archive_list_streams(&streams, state);
-    while ((stream = dir_list_next(&streams)) != NULL) {
-        bool is_own = source_set_find(set, stream) != NULL;
-
-        if (!is_own && stream_name_is_stored(stream) &&
-            (settings_accept_measurements(settings) ||
-             name_table_find(&fed, qres_cell_of(stream)) != NAME_NONE) &&
-            series_store_exists(state, stream)) {
-            load_file(store, stream);
-            is_own = true;
-        }
-        if (is_own && string_array_add(&store->unscanned, stream) != QRES_OK) {
-            break;
+    cadence_store_list_streams(set, &store->unscanned);
+    for (size_t i = 0; i < store->unscanned.count; i++) {
+        if (source_set_find(set, store->unscanned.items[i]) == NULL) {
+            load_file(store, store->unscanned.items[i]);
         }
     }
-    dir_list_close(&streams);
-    name_table_free(&fed);
     entity_review_stored(set->config.hook->behaviours,
                          &set->config.hook->names);
 }

@@ -301,6 +301,13 @@ static void tick_alerting(struct recorder *recorder, bool is_over,
                           enum rule_input input) {
     self_check_tick(recorder, is_over);
     rule_set_tick(&recorder->rules, input);
+    if (!is_over && rule_set_needs_scan(&recorder->rules)) {
+        struct string_array streams = {0};
+
+        cadence_store_list_streams(&recorder->set, &streams);
+        rule_scan_start(&recorder->rules, &streams);
+        string_array_free(&streams);
+    }
     notifier_tick(&recorder->notifier);
     heartbeat_tick(recorder, is_over);
 }
@@ -479,7 +486,8 @@ static bool open_web(struct recorder *recorder) {
                                       &recorder->hook,
                                       &recorder->loop,
                                       steer,
-                                      recorder};
+                                      recorder,
+                                      &recorder->dashboard};
 
     return recorder->settings.http == NULL || web_open(&recorder->web, &config);
 }
@@ -501,6 +509,7 @@ static bool start_services(struct recorder *recorder) {
         return false;
     }
     self_check_open(recorder);
+    dashboard_settings_report(&recorder->dashboard);
     return true;
 }
 
@@ -528,6 +537,10 @@ int recorder_open(struct recorder *recorder) {
     if (!recorder->is_test) {
         display_names_open(&recorder->hook.names, &recorder->settings,
                            recorder->state);
+        recorder->dashboard = (struct dashboard_settings){
+            &recorder->settings, &recorder->hook, &recorder->rules,
+            &recorder->notifier, .state = recorder->state};
+        dashboard_settings_open(&recorder->dashboard);
         database_routes_open(&recorder->routes, recorder->state,
                              recorder->settings.separate_databases);
         alert_store_open(&recorder->hook.alerts, recorder->state);
@@ -580,6 +593,7 @@ void recorder_close(struct recorder *recorder) {
     (void)uv_loop_close(&recorder->loop);
     forecast_sharing_free(recorder->forecast);
     display_names_close(&recorder->hook.names);
+    dashboard_file_free(&recorder->dashboard.file);
     tending_free(&recorder->tending);
     ARRAY_FREE(&recorder->status.damage.reports);
     alert_store_close(&recorder->hook.alerts);

@@ -13,6 +13,7 @@
 #include "anomaly_peers.h"
 #include "base_collections.h"
 #include "base_os.h"
+#include "dashboard_settings.h"
 #include "mqtt_target.h"
 #include "notifier.h"
 #include "query_influxql.h"
@@ -109,6 +110,7 @@ struct web_config {
     /* Leaves the swarm or joins it again; false: it is so already. */
     bool (*steer)(void *context, bool is_member);
     void *context;
+    struct dashboard_settings *dashboard;
 };
 
 /* Logs an invalid certificate or key, which would make web_open() fail. */
@@ -289,6 +291,7 @@ struct recorder {
     struct mqtt_target mqtt_events;
     int64_t daily_message_day; /* the last one that needs no message; or 0 */
     struct rule_set rules;
+    struct dashboard_settings dashboard;
     struct membership *joined; /* NULL while it is in no swarm */
     struct learner_set learners;
     struct detector_saver detectors;

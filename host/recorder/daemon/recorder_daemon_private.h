@@ -346,6 +346,13 @@ web_page web_alerts;
 void web_write_rule_metrics(const struct web *web, FILE *out);
 void web_write_mark_metrics(const struct web *web, FILE *out);
 
+/* web_settings.c */
+web_writer web_write_dashboard_settings;
+web_page web_put_rule;
+web_page web_remove_rule;
+web_page web_preview_rule;
+web_page web_name_device;
+
 /* web_notifications.c */
 web_page web_test_notifications;
 
@@ -470,6 +477,9 @@ void web_answer(struct http_exchange *exchange, const char *type, FILE *out,
 
 /* ==== Cadence store (cadence_store.c) ===================================== */
 
+/* Appends the stored streams that belong to this recorder. */
+void cadence_store_list_streams(struct source_set *set,
+                                struct string_array *own);
 /* Loads the saved cadences. Call it before the first input. */
 void cadence_store_open(struct cadence_store *store, struct source_set *set);
 /* Once a second: starts the scan, and saves on a worker thread when due. */

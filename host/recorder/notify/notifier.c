@@ -471,6 +471,27 @@ void notifier_announce(struct notifier *notifier, const struct alert *alert) {
     }
 }
 
+static void reroute_alert(void *context, struct alert *alert) {
+    struct notifier *notifier = context;
+    struct notify_entry *entry = find_start(notifier, alert);
+
+    if (alert->key.kind == ALERT_RULE && entry != NULL &&
+        needs_attention(notifier, alert)) {
+        notifier_set_waiting(notifier, entry,
+                             entry->waiting |
+                                 (find_uninformed(&notifier->queue, entry) &
+                                  route_alert(notifier, alert, entry)));
+    }
+}
+
+void notifier_reroute(struct notifier *notifier) {
+    if (notifier->phase == NOTIFIER_RUNNING) {
+        alert_list_visit_active(&notifier->hook->alerts.list, reroute_alert,
+                                notifier);
+        notifier_wake(notifier);
+    }
+}
+
 /*
  * New targets learn of the rules that are firing, and of failing targets. An
  * alert from before there was a queue has no entry yet, which reminders need.
@@ -617,7 +638,8 @@ void notifier_add_target(struct notifier *notifier,
                    number == 1 ? "%s" : "%s-%u", type, number);
     notifier->queue.lanes[lane] = (struct notify_lane){
         .digest = alert_hash(alert_hash(0, type), target->address),
-        .classes = target->classes};
+        .classes = target->classes,
+        .is_program = strcmp(type, "exec") == 0};
     notifier->grouping_targets |= (unsigned)target->type->is_grouping << lane;
     notifier->queue.lane_count = ++notifier->target_count;
 }

@@ -112,6 +112,8 @@ bool notifier_is_busy(const struct notifier *notifier);
 /* Whether the start of an active alert was queued, also in an earlier run. */
 bool notifier_has_reported(struct notifier *notifier,
                            const struct alert *alert);
+/* After an edit of `to`: sends active alerts to the targets that it adds. */
+void notifier_reroute(struct notifier *notifier);
 /* After a start: sends an `unprotected` alert to the targets that lack it. */
 void notifier_announce(struct notifier *notifier, const struct alert *alert);
 /* Gives deliveries a few seconds. The rest wait for the next start. */

@@ -45,6 +45,24 @@ bool notification_reports_target(const struct notification *notification) {
                    strlen(NOTIFY_REPORT_PREFIX)) == 0;
 }
 
+/* Whether its rule, or the one that it reports on, must not run the program. */
+static bool skips_program(const struct notify_queue *queue,
+                          const struct notification *notification) {
+    const char *name = notification->rule;
+    const struct rule_setting *rule;
+    char reported[RULE_NAME_MAX + 1];
+
+    if (strstr(notification->kind, "protected") != NULL &&
+        strncmp(notification->series, "rule:", strlen("rule:")) == 0) {
+        name = notification->series + strlen("rule:");
+        (void)snprintf(reported, sizeof reported, "%.*s",
+                       (int)strcspn(name, ":"), name);
+        name = reported;
+    }
+    rule = notify_route_find_rule(queue, name);
+    return rule != NULL && rule->skips_program;
+}
+
 unsigned notify_route_select(const struct notify_queue *queue,
                              const struct notification *notification) {
     const char *usual =
@@ -57,7 +75,8 @@ unsigned notify_route_select(const struct notify_queue *queue,
     for (size_t i = 0; i < queue->lane_count; i++) {
         const struct notify_lane *lane = &queue->lanes[i];
 
-        if (is_report && strcmp(lane->report, notification->series) == 0) {
+        if ((is_report && strcmp(lane->report, notification->series) == 0) ||
+            (lane->is_program && skips_program(queue, notification))) {
             targets &= ~(1u << i);
             continue;
         }

@@ -93,6 +93,16 @@ static void release_value(struct rule_set *set, uint32_t number) {
     }
 }
 
+void rule_class_release(struct rule_set *set) {
+    for (uint32_t i = 0; i < set->held_ids.count; i++) {
+        if (set->held.items[i].status == HELD_WAITING) {
+            release_value(set, i);
+        }
+    }
+    name_table_free(&set->held_ids);
+    ARRAY_FREE(&set->held);
+}
+
 /* NAME_NONE if the row is no message of statestream with the rule's field. */
 static uint32_t claim_value(struct rule_set *set,
                             const struct rule_binding *binding,

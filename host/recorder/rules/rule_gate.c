@@ -30,7 +30,7 @@ bool rule_gates_open(struct rule_set *set) {
             news("rule %s: %s", rule->setting->name, fault.reason);
             return false;
         }
-        if (rule->setting->second == NULL) {
+        if (rule->setting->second == NULL || rule->second != NULL) {
             continue;
         }
         rule->second = calloc(1, sizeof *rule->second);
@@ -287,7 +287,7 @@ void rule_gate_reach(struct rule_set *set, struct rule_series *series,
     if (series->seen_s != 0) {
         move_gate(set, series, series->last_ms + held_ms - 1,
                   !can_fire            ? INT64_MAX
-                  : gate->is_from_scan ? set->start_s * 1000
+                  : gate->is_from_scan ? rule_start_s(set, series->rule) * 1000
                                        : INT64_MIN);
     }
     gate->is_from_scan = false;
@@ -372,7 +372,7 @@ int64_t rule_gate_pass_time(struct rule_set *set, struct rule_series *series,
     }
     if (gate->is_from_scan ||
         (series->is_restored && series->rule->setting->is_no_data)) {
-        void_ms = set->start_s * 1000;
+        void_ms = rule_start_s(set, series->rule) * 1000;
     } else if (series->is_late ||
                series->seen_s * 1000 - series->last_ms > HISTORY_MS) {
         void_ms = series->seen_s * 1000;

@@ -24,7 +24,8 @@
 /* The running child. */
 struct late_review {
     struct rule_set *set;
-    struct rule *rule;
+    struct rule *rule; /* valid only in its generation of the set */
+    unsigned generation;
     char stream[ALERT_TEXT_SIZE];
     enum event_reach reach; /* the widest of this series' events so far */
     bool has_reported;
@@ -345,6 +346,10 @@ static void finish_review(struct rule_set *set, struct rule_series *series,
     rule_state_touch(&set->state, series);
 }
 
+static bool is_current(const struct late_review *review) {
+    return review->generation == review->set->generation;
+}
+
 static void read_replay_line(struct late_review *review, char *line) {
     const struct rule_setting *setting = review->rule->setting;
     struct rule_set *set = review->set;
@@ -405,7 +410,9 @@ static size_t on_replay_lines(void *context, void *output, size_t size) {
 
             *own_end = '\0';
             used = (size_t)(own_end + 1 - text);
-            read_replay_line(context, own);
+            if (is_current(context)) {
+                read_replay_line(context, own);
+            }
         }
     }
     return used;
@@ -419,7 +426,7 @@ static void log_failure(const struct rule *rule, const char *reason) {
 static void on_replay_exit(void *context, const struct child_result *result) {
     struct late_review *review = context;
 
-    if (result->has_failed &&
+    if (result->has_failed && is_current(review) &&
         !uv_is_closing((const uv_handle_t *)&review->set->check)) {
         log_failure(review->rule, result->failure);
     }
@@ -626,6 +633,7 @@ static void start_review(struct rule_set *set, struct rule_series *first,
         fill_request(set, first, request, now_s);
         review->set = set;
         review->rule = first->rule;
+        review->generation = set->generation;
         rule_text_copy(request->words[5], review->stream,
                        sizeof review->stream);
         result = own_program_start(&set->review, config);

@@ -129,6 +129,9 @@ const char *rule_explain(const struct rule *rule, char out[HOOK_TEXT_SIZE]) {
     const char *problem = explain_selector(rule, out);
     char text[HOOK_TEXT_SIZE];
 
+    if (rule->is_new) {
+        return NULL;
+    }
     if (problem != NULL || rule->second == NULL) {
         return problem;
     }
@@ -246,6 +249,32 @@ static uint32_t find_bindings(struct rule_set *set, const char *stream,
     return number != NAME_NONE && number != 0
                ? set->binding_ends.items[number - 1]
                : 0;
+}
+
+void rule_bind_streams(struct rule_set *set) {
+    struct name_table known = set->streams;
+
+    set->streams = (struct name_table){0};
+    set->binding_ends.count = set->bindings.count = 0;
+    for (uint32_t i = 0; i < known.count; i++) {
+        (void)bind_stream(set, (const char *)name_table_at(&known, i).text);
+    }
+    name_table_free(&known);
+    for (size_t i = 0; i < set->state.series.count; i++) {
+        const struct rule_series *series = &set->state.series.items[i];
+        const char *stream = rule_state_subject(&set->state, series).stream;
+        uint32_t end = 0;
+
+        for (uint32_t k = series->present_rows != 0
+                              ? find_bindings(set, stream, &end)
+                              : 0;
+             k < end; k++) {
+            struct rule_binding *binding = &set->bindings.items[k];
+
+            binding->counts_absences |=
+                binding->rule == series->rule && !binding->is_pattern;
+        }
+    }
 }
 
 /* ---- values ------------------------------------------------------------- */

@@ -55,6 +55,19 @@ void rule_state_free(struct rule_state *state);
 /* Sends the events that release 0.5 queued in such a text, which it splits. */
 void rule_upgrade_events(struct hook *hook, const struct qres_buffer *text);
 
+/* ==== Life cycle (rule_set.c) ============================================= */
+
+/* Locks and restores the state. False if another recorder has the lock. */
+bool rule_set_take_state(struct rule_set *set, const struct settings *settings,
+                         struct hook *hook);
+
+/* When a rule, or the hidden rule of its second condition, began to apply. */
+static inline int64_t rule_start_s(const struct rule_set *set,
+                                   const struct rule *rule) {
+    rule = rule->first != NULL ? rule->first : rule;
+    return rule->added_s != 0 ? rule->added_s : set->start_s;
+}
+
 /* ==== Matching (rule_match.c) ============================================= */
 
 /* A value, compared with a rule. */
@@ -70,6 +83,8 @@ struct rule_sample {
 /* Finds or adds a series of the rule. NULL if there is no room. */
 struct rule_series *rule_claim_series(struct rule_set *set, struct rule *rule,
                                       const char *stream, const char *label);
+/* Matches the known streams again, after the rules have changed. */
+void rule_bind_streams(struct rule_set *set);
 void rule_note_match(struct rule *rule, enum rule_match match);
 bool rule_names_stream(const struct rule_set *set, const struct rule *rule,
                        const char *stream);
@@ -99,6 +114,8 @@ void rule_class_put(struct rule_set *set, struct rule_binding *binding,
  */
 void rule_class_learn(struct rule_set *set, struct display_names *names,
                       struct recent_rows request);
+/* Applies the values that wait for a class, and forgets all held ones. */
+void rule_class_release(struct rule_set *set);
 /* Applies new classes. Returns whether it has retired a series. */
 bool rule_class_tick(struct rule_set *set, int64_t now_s);
 
@@ -136,7 +153,6 @@ void rule_units_review(struct rule_set *set, struct rule *rule);
 
 /* ==== Stored values (rule_scan.c) ========================================= */
 
-void rule_scan_start(struct rule_set *set, const struct string_array *streams);
 void rule_scan_stop(struct rule_set *set);
 
 /* ==== Time (rule_series.c) ================================================ */

@@ -28,6 +28,7 @@
 
 struct device_loss {
     int64_t reported_s;      /* the latest report; or 0 */
+    int64_t program_s;       /* the same, of rules that may run the program */
     int64_t ruled_s;         /* the same for `no data` rules */
     const struct rule *rule; /* one of those */
     uint32_t count;          /* of series without readings */
@@ -112,7 +113,9 @@ static void name_device(const char *stream, const char *series,
 
 static bool reaches_targets(const struct rule_set *set, const struct rule *rule,
                             const struct rule *other) {
-    return target_names_cover(rule->setting->targets, set->usual_targets,
+    return (other->setting->is_from_dashboard ||
+            !rule->setting->is_from_dashboard) &&
+           target_names_cover(rule->setting->targets, set->usual_targets,
                               other->setting->targets);
 }
 
@@ -525,6 +528,19 @@ static void note_report(struct loss_survey *survey, const struct rule_set *set,
                      (uint32_t)(series - set->state.series.items));
 }
 
+static void note_report_time(struct device_loss *device,
+                             const struct rule_series *series) {
+    device->reported_s = rule_max(device->reported_s, series->lost_s);
+    if (!series->rule->setting->skips_program) {
+        device->program_s = rule_max(device->program_s, series->lost_s);
+    }
+}
+
+/* Whether its events can replace those of an automatic alert. */
+static bool can_cover_incident(const struct rule_series *series) {
+    return series->rule == NULL || !series->rule->setting->skips_program;
+}
+
 static bool reports_no_data(const struct rule_series *series) {
     return series->rule != NULL && series->rule->setting->is_no_data &&
            series->is_reported && !series->is_placeholder;
@@ -605,7 +621,7 @@ static void survey_series(struct loss_survey *survey, struct rule_set *set,
     if (is_silent) {
         rule = series->rule;
     } else if (series->loss == LOSS_REPORTED) {
-        device->reported_s = rule_max(device->reported_s, series->lost_s);
+        note_report_time(device, series);
     } else if (!series->probe.is_doubted && !is_unavailable(set, series)) {
         rule = find_governor(set, series);
     }
@@ -621,8 +637,12 @@ static void survey_series(struct loss_survey *survey, struct rule_set *set,
 /* Whether the targets of its rule learn of the loss in another way. */
 static bool is_covered(struct rule_set *set, const struct device_loss *device,
                        const struct rule_series *series) {
-    return series->seen_s <= device->reported_s ||
-           (device->reported_s != 0 && find_entity(set, series).is_flapping) ||
+    int64_t reported_s = series->rule->setting->skips_program
+                             ? device->reported_s
+                             : device->program_s;
+
+    return series->seen_s <= reported_s ||
+           (reported_s != 0 && find_entity(set, series).is_flapping) ||
            (device->rule != NULL && series->seen_s <= device->ruled_s &&
             (reaches_targets(set, device->rule, series->rule) ||
              find_governor(set, series) != NULL));
@@ -681,8 +701,9 @@ static void report_loss(struct loss_survey *survey, struct rule_set *set,
         return;
     }
     series->loss = LOSS_REPORTED;
-    series->lost_s = device->reported_s = now_s;
-    set->losses_since_row++;
+    series->lost_s = now_s;
+    note_report_time(device, series);
+    set->losses_since_row += !series->rule->setting->skips_program;
     note_report(survey, set, series);
     rule_state_touch(&set->state, series);
     rule_readings_list(set, series);
@@ -773,8 +794,9 @@ static bool covers_stream(const struct rule_set *set,
         struct rule_subject subject;
         struct qres_cell device;
 
-        if (!reports_no_data(series) &&
-            !governs_outage(series, incident->start_s)) {
+        if (!can_cover_incident(series) ||
+            (!reports_no_data(series) &&
+             !governs_outage(series, incident->start_s))) {
             continue;
         }
         subject = rule_state_subject(&set->state, series);
@@ -802,7 +824,8 @@ bool rule_readings_cover_incident(const struct rule_set *set,
         const struct rule_series *series = &set->state.series.items[i];
 
         /* A known failure does not wait for a `no data` rule. */
-        if ((series->loss == LOSS_REPORTED || reports_no_data(series) ||
+        if (can_cover_incident(series) &&
+            (series->loss == LOSS_REPORTED || reports_no_data(series) ||
              (!is_entity && governs_outage(series, incident->start_s))) &&
             (is_entity
                  ? is_unavailable(set, series)

@@ -7,45 +7,14 @@
 #include <inttypes.h>
 
 #include "behaviour_table.h"
-#include "rule_late_private.h"
+#include "rule_replay_private.h"
 #include "settings.h"
 
 /* With a second condition, a value from long before can start an excursion. */
 #define EARLIER_ROW_COUNT 100000
+#define SORTED_RUN_COUNT  65536 /* bounds the memory of a preview */
 
 enum { SERIES_WORD_COUNT = 3 }; /* its label, its mark and its partner */
-
-struct replay_sample {
-    int64_t time_ms;
-    size_t order;  /* of reading; the last row with a timestamp counts */
-    size_t number; /* of its series */
-    struct rule_sample sample; /* without its pointers */
-    struct rule_value value;
-};
-
-ARRAY_STRUCT(replay_samples, struct replay_sample);
-
-/* What a series needs besides its struct rule_series. */
-struct replay_track {
-    int64_t mark_ms;
-    size_t partner; /* the number of that series */
-    bool has_mark;
-    bool meets_limit; /* the held value does */
-    struct rule_value fired_value;
-    ARRAY(struct gate_change) changes; /* of a partner */
-    struct qres_buffer lines;
-};
-
-struct replay {
-    struct rule_set set; /* first, for on_stored_sample() */
-    struct display_names names;
-    const char *stream; /* that is being read */
-    bool is_table;
-    bool reads_partners;
-    bool has_failed;
-    ARRAY(struct replay_track) tracks; /* of the requested series */
-    struct replay_samples unsorted;
-};
 
 static struct replay_track *find_track(const struct replay *replay,
                                        const struct rule_series *series) {
@@ -87,7 +56,7 @@ static void begin_condition(struct rule_series *series, int64_t time_ms) {
 static void end_condition(struct replay *replay, struct rule_series *series,
                           enum replay_kind kind, int64_t time_ms) {
     if (series->phase == RULE_FIRING) {
-        print_line(replay, series, kind, time_ms);
+        replay->on_excursion(replay, series, kind, time_ms);
     }
     series->phase = RULE_OK;
 }
@@ -103,6 +72,9 @@ static bool is_gate_open(struct replay *replay, struct rule_series *series,
     *next_ms = window.end_s != INT64_MAX ? window.end_s * 1000 : INT64_MAX;
     if (!window.is_open || series->rule->second == NULL) {
         return window.is_open;
+    }
+    if (find_track(replay, series)->partner == REPLAY_UNPAIRED) {
+        return false;
     }
     partner = &replay->tracks.items[find_track(replay, series)->partner];
     for (size_t high = partner->changes.count; low < high;) {
@@ -129,8 +101,7 @@ static enum replay_kind explain_gate(struct replay *replay,
                : REPLAY_OUTSIDE;
 }
 
-/* Holds the last value up to, but not at, `until_ms`. */
-static void hold_until(struct replay *replay, struct rule_series *series,
+void replay_hold_until(struct replay *replay, struct rule_series *series,
                        int64_t until_ms) {
     bool meets_limit = find_track(replay, series)->meets_limit;
 
@@ -153,7 +124,13 @@ static void apply_sample(struct replay *replay, struct rule_series *series,
     const struct rule_sample *sample = &read->sample;
     int64_t next_ms;
 
-    hold_until(replay, series, read->time_ms);
+    replay_hold_until(replay, series, read->time_ms);
+    if (setting->is_no_data) { /* the next pause starts */
+        end_condition(replay, series, REPLAY_RECOVERED, read->time_ms);
+        series->last_ms = read->time_ms;
+        find_track(replay, series)->meets_limit = true;
+        return;
+    }
     if (!rule_probe_accept(&replay->set, series, sample)) {
         series->last_ms = read->time_ms;
         return;
@@ -183,8 +160,12 @@ static void put_in_order(struct replay *replay,
     size_t count = track->changes.count;
 
     if (!replay->reads_partners) {
-        apply_sample(replay, &replay->set.state.series.items[read->number],
-                     read);
+        struct rule_series *series =
+            &replay->set.state.series.items[read->number];
+
+        if (!replay->sorts_in_runs || read->time_ms >= series->last_ms) {
+            apply_sample(replay, series, read);
+        }
     } else if (count == 0 ||
                (read->sample.meets_limit !=
                     track->changes.items[count - 1].is_met &&
@@ -196,8 +177,30 @@ static void put_in_order(struct replay *replay,
     }
 }
 
-static void on_stored_sample(struct rule_set *set, struct rule_series *series,
-                             const struct rule_sample *sample) {
+static int compare_samples(const void *left, const void *right) {
+    const struct replay_sample *a = left;
+    const struct replay_sample *b = right;
+
+    return a->time_ms != b->time_ms
+               ? (a->time_ms < b->time_ms ? -1 : 1)
+               : (a->order > b->order) - (a->order < b->order);
+}
+
+static void put_unsorted(struct replay *replay) {
+    struct replay_samples *unsorted = &replay->unsorted;
+
+    if (unsorted->count != 0) {
+        qsort(unsorted->items, unsorted->count, sizeof *unsorted->items,
+              compare_samples);
+    }
+    for (size_t i = 0; i < unsorted->count; i++) {
+        put_in_order(replay, &unsorted->items[i]);
+    }
+    ARRAY_FREE(unsorted);
+}
+
+void replay_put_sample(struct rule_set *set, struct rule_series *series,
+                       const struct rule_sample *sample) {
     struct replay *replay = (struct replay *)set;
     struct replay_sample read = {sample->row->time_ms, replay->unsorted.count,
                                  (size_t)(series - set->state.series.items),
@@ -215,6 +218,9 @@ static void on_stored_sample(struct rule_set *set, struct rule_series *series,
     } else {
         put_in_order(replay, &read);
     }
+    if (replay->sorts_in_runs && replay->unsorted.count == SORTED_RUN_COUNT) {
+        put_unsorted(replay);
+    }
 }
 
 static void on_stored_row(void *context, const struct series_row *row,
@@ -227,18 +233,8 @@ static void on_stored_row(void *context, const struct series_row *row,
     rule_set_put_series(&replay->set, &origin, row);
 }
 
-static int compare_samples(const void *left, const void *right) {
-    const struct replay_sample *a = left;
-    const struct replay_sample *b = right;
-
-    return a->time_ms != b->time_ms
-               ? (a->time_ms < b->time_ms ? -1 : 1)
-               : (a->order > b->order) - (a->order < b->order);
-}
-
-static void read_stream(struct replay *replay, const char *stream,
+void replay_read_stream(struct replay *replay, const char *stream,
                         int64_t from_s, int64_t end_s) {
-    struct replay_samples *unsorted = &replay->unsorted;
     struct recent_rows request = {.state = replay->set.directory,
                                   .stream = stream,
                                   .end_s = from_s,
@@ -257,14 +253,31 @@ static void read_stream(struct replay *replay, const char *stream,
     request.end_s = end_s;
     request.span_s = end_s - from_s;
     recent_rows_visit(&request);
-    if (unsorted->count != 0) {
-        qsort(unsorted->items, unsorted->count, sizeof *unsorted->items,
-              compare_samples);
+    put_unsorted(replay);
+}
+
+/* ---- life cycle --------------------------------------------------------- */
+
+void replay_open(struct replay *replay, const char *rule) {
+    const char *remedy;
+
+    replay->setting = rule_setting_parse(rule, &remedy);
+    replay->has_failed =
+        replay->setting == NULL ||
+        ARRAY_PUSH(&replay->set.rules,
+                   (struct rule){.setting = replay->setting}) != QRES_OK ||
+        !rule_gates_open(&replay->set);
+}
+
+void replay_close(struct replay *replay) {
+    for (size_t i = 0; i < replay->tracks.count; i++) {
+        ARRAY_FREE(&replay->tracks.items[i].changes);
+        qres_buffer_free(&replay->tracks.items[i].lines);
     }
-    for (size_t i = 0; i < unsorted->count; i++) {
-        put_in_order(replay, &unsorted->items[i]);
-    }
-    ARRAY_FREE(unsorted);
+    ARRAY_FREE(&replay->tracks);
+    rule_set_close(&replay->set);
+    display_names_close(&replay->names);
+    rule_setting_free_list(replay->setting);
 }
 
 /* ---- the command -------------------------------------------------------- */
@@ -309,7 +322,7 @@ static void print_series(struct replay *replay, struct rule_series *series,
     struct replay_track *track = find_track(replay, series);
 
     if (track->has_mark) {
-        hold_until(replay, series, now_ms);
+        replay_hold_until(replay, series, now_ms);
         print_line(replay, series,
                    series->phase != RULE_OK ? REPLAY_MET : REPLAY_OK,
                    series->newest_ms);
@@ -324,28 +337,23 @@ static void print_series(struct replay *replay, struct rule_series *series,
 
 int rule_replay_print(char **words) {
     struct replay replay = {
-        .set = {.directory = words[0], .on_sample = on_stored_sample}};
-    const char *remedy;
-    struct rule_setting *setting = rule_setting_parse(words[1], &remedy);
+        .set = {.directory = words[0], .on_sample = replay_put_sample},
+        .on_excursion = print_line};
     int64_t times_s[3]; /* the start and the end of the rows, and the present */
 
-    replay.has_failed =
-        setting == NULL ||
-        ARRAY_PUSH(&replay.set.rules, (struct rule){.setting = setting}) !=
-            QRES_OK ||
-        !rule_gates_open(&replay.set);
+    replay_open(&replay, words[1]);
     for (size_t i = 0; i < 3; i++) {
         replay.has_failed |= !scalar_parse_integer(
             words[2 + i], -REPLAY_TIME_MAX_S, REPLAY_TIME_MAX_S, &times_s[i]);
     }
     if (!replay.has_failed) {
         add_tracks(&replay, words + 5);
-        replay.reads_partners = setting->second != NULL;
+        replay.reads_partners = replay.setting->second != NULL;
         if (replay.reads_partners) {
-            read_stream(&replay, words[6], times_s[0], times_s[1]);
+            replay_read_stream(&replay, words[6], times_s[0], times_s[1]);
             replay.reads_partners = false;
         }
-        read_stream(&replay, words[5], times_s[0], times_s[1]);
+        replay_read_stream(&replay, words[5], times_s[0], times_s[1]);
     }
     for (size_t i = 0; i < replay.tracks.count; i++) {
         struct rule_series *series = &replay.set.state.series.items[i];
@@ -354,13 +362,6 @@ int rule_replay_print(char **words) {
             print_series(&replay, series, times_s[2] * 1000);
         }
     }
-    for (size_t i = 0; i < replay.tracks.count; i++) {
-        ARRAY_FREE(&replay.tracks.items[i].changes);
-        qres_buffer_free(&replay.tracks.items[i].lines);
-    }
-    ARRAY_FREE(&replay.tracks);
-    rule_set_close(&replay.set);
-    display_names_close(&replay.names);
-    rule_setting_free_list(setting);
+    replay_close(&replay);
     return replay.has_failed || fflush(stdout) != 0;
 }

@@ -42,7 +42,7 @@ static size_t number_rule(const struct rule_set *set, const struct rule *rule) {
 
 struct rule_scan {
     struct rule_set set; /* first, for keep_sample() */
-    const char *flags;   /* '1' for each rule without saved series */
+    const char *flags;   /* of rules: '1' has no saved series, '-' is done */
     const char *stream;
     struct display_names names;
     struct u32_array levels; /* of each series */
@@ -97,7 +97,8 @@ static void scan_stream(struct rule_scan *scan, const char *stream) {
     bool is_named = false;
 
     for (size_t i = 0; i < set->rules.count && scan->flags[i] != '\0'; i++) {
-        if (rule_names_stream(set, &set->rules.items[i], stream)) {
+        if (scan->flags[i] != '-' &&
+            rule_names_stream(set, &set->rules.items[i], stream)) {
             is_named = true;
             if (scan->flags[i] == '1') {
                 request.row_count = NEW_RULE_ROW_COUNT;
@@ -220,6 +221,9 @@ static void read_scan_line(struct rule_set *set, char *line) {
         return;
     }
     rule = &set->rules.items[number / 2];
+    if (rule->is_scanned) {
+        return;
+    }
     rule = number % 2 == 0 ? rule->second : rule;
     if (rule != NULL && has_value) {
         restore_value(set, rule, fields, level);
@@ -229,9 +233,13 @@ static void read_scan_line(struct rule_set *set, char *line) {
 }
 
 static size_t on_scan_lines(void *context, void *output, size_t size) {
+    const struct rule_set *set = context;
     char *text = output;
     size_t used = 0;
 
+    if (set->scan_generation != set->generation) {
+        return size;
+    }
     for (char *end; (end = memchr(text + used, '\n', size - used)) != NULL;
          used = (size_t)(end + 1 - text)) {
         *end = '\0';
@@ -246,16 +254,35 @@ static void log_unread_values(const char *reason) {
          reason);
 }
 
-static void on_scan_exit(void *context, const struct child_result *result) {
-    const struct rule_set *set = context;
+static void finish_scan(struct rule_set *set) {
+    for (size_t i = 0; i < set->rules.count; i++) {
+        set->rules.items[i].is_scanned = true;
+        set->rules.items[i].is_new = false;
+    }
+}
 
+static void on_scan_exit(void *context, const struct child_result *result) {
+    struct rule_set *set = context;
+
+    if (set->scan_generation != set->generation) {
+        return;
+    }
+    finish_scan(set);
     if (result->has_failed &&
         !uv_is_closing((const uv_handle_t *)&set->check)) {
         log_unread_values(result->failure);
     }
 }
 
-void rule_scan_start(struct rule_set *set, const struct string_array *streams) {
+static char choose_flag(const struct rule *rule) {
+    if (rule->is_scanned) {
+        return '-';
+    }
+    return rule->is_new || rule_count_series(rule) == 0 ? '1' : '0';
+}
+
+static void start_scan_child(struct rule_set *set,
+                             const struct string_array *streams) {
     const char **words =
         calloc(set->rules.count + streams->count + 4, sizeof *words);
     char *flags = calloc(set->rules.count + 1, 1);
@@ -277,7 +304,7 @@ void rule_scan_start(struct rule_set *set, const struct string_array *streams) {
         words[count++] = flags;
         for (size_t i = 0; i < set->rules.count; i++) {
             words[count++] = set->rules.items[i].setting->text;
-            flags[i] = rule_count_series(&set->rules.items[i]) == 0 ? '1' : '0';
+            flags[i] = choose_flag(&set->rules.items[i]);
         }
         words[count++] = "";
         memcpy(words + count, streams->items, streams->count * sizeof *words);
@@ -288,6 +315,22 @@ void rule_scan_start(struct rule_set *set, const struct string_array *streams) {
     }
     free(flags);
     free(words);
+}
+
+void rule_scan_start(struct rule_set *set, const struct string_array *streams) {
+    bool is_needed = false;
+
+    set->scan_tick = 0;
+    set->scan_generation = set->generation;
+    for (size_t i = 0; i < set->rules.count; i++) {
+        is_needed |= !set->rules.items[i].is_scanned;
+    }
+    if (is_needed && streams->count != 0) {
+        start_scan_child(set, streams);
+    }
+    if (set->scan == NULL) {
+        finish_scan(set);
+    }
 }
 
 void rule_scan_stop(struct rule_set *set) {

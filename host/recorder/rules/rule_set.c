@@ -216,6 +216,31 @@ bool rule_set_can_lock(const struct rule_set *set, const char *state) {
     return lock != QRES_E_STATE;
 }
 
+bool rule_set_take_state(struct rule_set *set, const struct settings *settings,
+                         struct hook *hook) {
+    const char *state = hook->alerts.state;
+
+    /* A full disk, which prevents the lock, must not prevent alerts. */
+    set->lock = lock_rules(state, settings->rules != NULL);
+    if (set->lock == QRES_E_STATE) {
+        return false;
+    }
+    set->owner = settings_identify(settings);
+    set->hook = hook;
+    set->names = &hook->names;
+    set->usual_targets = settings->notify_to;
+    set->late_after_s = settings_late_after_s(settings);
+    set->sync_s = (int64_t)settings_sync_ms(settings) / 1000;
+    set->start_s = set->ready_s = wall_clock_s();
+    set->directory = state;
+    set->on_sample = rule_series_put;
+    hook->rules = settings->rules != NULL ? set : NULL;
+    hook->is_redundant = rule_readings_cover_incident;
+    hook->report_rule = rule_set_report;
+    restore_state(set, STATE_PATH(RULE_STATE_PATH, state));
+    return true;
+}
+
 bool rule_set_open(struct rule_set *set, const struct settings *settings,
                    struct hook *hook) {
     const char *state = hook->alerts.state;
@@ -237,23 +262,9 @@ bool rule_set_open(struct rule_set *set, const struct settings *settings,
         if (settings->rules == NULL && is_all_foreign(set, path)) {
             return true;
         }
-        /* A full disk, which prevents the lock, must not prevent alerts. */
-        set->lock = lock_rules(state, settings->rules != NULL);
-        if (set->lock == QRES_E_STATE) {
+        if (!rule_set_take_state(set, settings, hook)) {
             return settings->rules == NULL;
         }
-        set->hook = hook;
-        set->names = &hook->names;
-        set->usual_targets = settings->notify_to;
-        set->late_after_s = settings_late_after_s(settings);
-        set->sync_s = (int64_t)settings_sync_ms(settings) / 1000;
-        set->start_s = set->ready_s = wall_clock_s();
-        set->directory = state;
-        set->on_sample = rule_series_put;
-        hook->rules = settings->rules != NULL ? set : NULL;
-        hook->is_redundant = rule_readings_cover_incident;
-        hook->report_rule = rule_set_report;
-        restore_state(set, path);
     }
     confirm_foreign_alerts(set, true);
     alert_list_visit_active(&hook->alerts.list, end_stale_alert, &hook->alerts);
@@ -262,16 +273,14 @@ bool rule_set_open(struct rule_set *set, const struct settings *settings,
 }
 
 void rule_set_start(struct rule_set *set, const struct string_array *streams) {
-    if (set->hook == NULL) {
+    if (set->hook == NULL || set->is_started) {
         return;
     }
     set->is_started = true;
     set->check.data = set;
     (void)uv_check_init(set->hook->loop, &set->check);
     (void)uv_check_start(&set->check, on_check);
-    if (set->rules.count != 0 && streams->count != 0) {
-        rule_scan_start(set, streams);
-    }
+    rule_scan_start(set, streams);
 }
 
 static void warn_of_problems(struct rule_set *set) {
@@ -364,9 +373,10 @@ void rule_set_tick(struct rule_set *set, enum rule_input input) {
 
         if (rule->setting->is_no_data && !rule->has_placeholder &&
             !rule->has_unit_alert && rule_count_series(rule) == 0 &&
-            set->scan == NULL) {
-            add_placeholder(set, rule,
-                            rule->match == MATCH_VALUE ? now_s : set->start_s);
+            set->scan == NULL && !rule->is_new) {
+            add_placeholder(
+                set, rule,
+                rule->match == MATCH_VALUE ? now_s : rule_start_s(set, rule));
         }
     }
     for (size_t i = 0; i < state->series.count; i++) {

@@ -232,8 +232,11 @@ struct rule {
     bool is_overfull; /* a series found no room */
     bool has_placeholder;
     bool has_warned;
+    bool is_scanned;     /* its stored values have been read */
+    bool is_new;         /* it was added in this run, and awaits that */
     bool has_unit_alert; /* which explains why it may lack series */
     char domains[2][32]; /* that share its one `entity_id`; or empty */
+    int64_t added_s;     /* if that was after the start; or 0 */
     struct rule_spares spares;
     struct rule_misfit *misfit; /* or NULL */
     int64_t sound_s;            /* in the run, when it last had no problem */
@@ -297,6 +300,10 @@ struct rule_set {
     struct hook_quota loss_quota;
     struct hook_quota log_quota; /* of changes that send no event */
     unsigned ticks;
+    unsigned generation;      /* counts the changes of rules */
+    unsigned scan_generation; /* for which `scan` runs */
+    unsigned scan_tick;       /* from which a further scan is due; or 0 */
+    int64_t reviewed_s;       /* in the run, by rule_watch_review() */
     uint32_t move_count; /* of entities, when their series were last followed */
 };
 
@@ -355,6 +362,23 @@ void rule_set_drop(struct rule_set *set, const char *stream,
 const char *rule_set_worst(struct rule_set *set, const struct alert_key *key,
                            char out[RULE_VALUE_SIZE]);
 
+/* ---- rule_change.c ------------------------------------------------------ */
+
+/*
+ * Replaces one rule of a running recorder; either may be NULL. The caller frees
+ * `removed` afterwards. Returns false, and changes nothing, without memory or
+ * if another recorder has the lock.
+ */
+bool rule_set_change(struct rule_set *set, const struct settings *settings,
+                     struct hook *hook, const struct rule_setting *removed,
+                     const struct rule_setting *added);
+
+/* Whether a change requires a call of rule_scan_start() now. */
+static inline bool rule_set_needs_scan(const struct rule_set *set) {
+    return set->scan_tick != 0 && set->ticks >= set->scan_tick &&
+           set->scan == NULL;
+}
+
 /* ---- rule_match.c ------------------------------------------------------- */
 
 void rule_set_put_series(struct rule_set *set, const struct rule_row *row,
@@ -390,6 +414,9 @@ void rule_watch_review(struct rule_set *set, int64_t run_s);
 
 /* ---- rule_scan.c -------------------------------------------------------- */
 
+/* Reads the stored values of these streams for the rules that lack them. */
+void rule_scan_start(struct rule_set *set, const struct string_array *streams);
+
 /* qresd --scan-rules STATE NEW_RULE_FLAGS RULE... "" STREAM... */
 #define RULE_SCAN_OPTION "--scan-rules"
 
@@ -407,5 +434,13 @@ int rule_scan_print(char **words);
 
 /* Prints the excursions in the stored rows. Returns the exit status. */
 int rule_replay_print(char **words);
+
+/* ---- rule_preview.c ----------------------------------------------------- */
+
+/* qresd --preview-rule STATE RULE SECONDS */
+#define RULE_PREVIEW_OPTION "--preview-rule"
+
+/* Prints how often it would have fired, as a query child does. */
+int rule_preview_print(char **words);
 
 #endif

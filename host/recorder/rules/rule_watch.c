@@ -396,6 +396,7 @@ static void review_rule(struct rule_set *set, struct rule *rule,
 }
 
 void rule_watch_review(struct rule_set *set, int64_t run_s) {
+    set->reviewed_s = run_s;
     survey_domains(set);
     for (size_t i = 0; set->scan == NULL && i < set->rules.count; i++) {
         struct rule *rule = &set->rules.items[i];

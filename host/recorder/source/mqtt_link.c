@@ -331,6 +331,10 @@ void mqtt_link_tick(struct mqtt_link *link) {
         broker_watch_tick(&link->watch, link->set->config.hook,
                           link->set->settings->mqtt.url, mqtt_link_stats(link));
         availability_tick(&link->entities, link->watch.connected_s);
+        if (link->set->settings->rules != NULL) { /* the dashboard adds some */
+            link->wants_retained = true;
+            mqtt_client_want_retained(link->client);
+        }
         if (link->owes_request) {
             request_retained(link, NULL);
         }

@@ -252,6 +252,7 @@ extern const struct file_kind catalog_file_kind;
 extern const struct file_kind owner_file_kind;
 extern const struct file_kind continuous_file_kind;
 extern const struct file_kind pins_file_kind;
+extern const struct file_kind dashboard_file_kind;
 extern const struct file_kind tombstone_file_kind;
 extern const struct file_kind zone_file_kind;
 extern const struct file_kind patterned_file_kind; /* has the entry's shape */

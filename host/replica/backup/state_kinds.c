@@ -12,6 +12,7 @@
 #include "expected_files.h"
 #include "file_wal.h"
 #include "line_protocol.h"
+#include "dashboard_file.h"
 #include "pin_list.h"
 #include "qres/hash.h"
 #include "query_time.h"
@@ -311,7 +312,7 @@ static int repair_tombstone_file(struct examined_file *file,
 const struct file_kind tombstone_file_kind = {
     verify_tombstone_file, repair_tombstone_file, .is_listed = true};
 
-/* ---- pinned charts ------------------------------------------------------ */
+/* ---- the dashboard ------------------------------------------------------ */
 
 static int verify_pins_file(const struct examined_file *file,
                             struct fault *damage) {
@@ -324,6 +325,18 @@ static int verify_pins_file(const struct examined_file *file,
 
 const struct file_kind pins_file_kind = {.verify = verify_pins_file,
                                          .repair = repair_by_removal};
+
+static int verify_dashboard_file(const struct examined_file *file,
+                                 struct fault *damage) {
+    struct dashboard_file settings = {0};
+
+    (void)dashboard_file_read(&settings, file->state, damage);
+    dashboard_file_free(&settings);
+    return recognise_newer_file(file, damage);
+}
+
+const struct file_kind dashboard_file_kind = {.verify = verify_dashboard_file,
+                                              .repair = repair_by_removal};
 
 /* ---- continuous queries ------------------------------------------------- */
 

@@ -23,18 +23,10 @@ static bool is_pin_view(const char *view) {
 }
 
 static bool is_pin_title(const char *title) {
-    const uint8_t *bytes = (const uint8_t *)title;
     size_t size = strlen(title);
 
-    for (size_t at = 0; at < size;) {
-        size_t step = utf8_sequence_size(bytes + at, size - at);
-
-        if (step == 0 || bytes[at] < ' ' || bytes[at] == 0x7f) {
-            return false;
-        }
-        at += step;
-    }
-    return size > strspn(title, " ") && size <= PIN_TITLE_MAX;
+    return utf8_is_printable(title) && size > strspn(title, " ") &&
+           size <= PIN_TITLE_MAX;
 }
 
 int pin_validate(struct pin pin, struct fault *fault) {

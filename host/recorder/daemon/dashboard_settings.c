@@ -1,0 +1,282 @@
+/*
+ * dashboard_settings.c: applies the rules and names of the dashboard.
+ *
+ * Module: recorder/daemon. Spec: spec/dashboard_settings.md. A change waits for
+ * the disk in the event loop, as the state of a removed rule has to anyway.
+ */
+#include "dashboard_settings.h"
+
+#include <inttypes.h>
+
+#include "notifier.h"
+#include "row_delivery.h"
+#include "rule_set.h"
+#include "target_names.h"
+#include "unprotected.h"
+
+#define CAUSE "dashboard"
+#define OTHER_RECORDER                                                         \
+    "another recorder runs the rules of this state directory; combine them, "  \
+    "or use separate directories"
+#define RULE_TEXT_SIZE (2 * RULE_NAME_MAX + DASHBOARD_TEXT_MAX + 8)
+
+/* ---- rules -------------------------------------------------------------- */
+
+/* Escapes the characters of the name that the syntax of a rule would use. */
+static void compose_rule(const struct dashboard_record *record,
+                         char out[RULE_TEXT_SIZE]) {
+    size_t size = 0;
+
+    for (const char *at = record->values[DASHBOARD_RULE_NAME]; *at != '\0';
+         at++) {
+        if (strchr(":{<>=!\"'\\", *at) != NULL) {
+            out[size++] = '\\';
+        }
+        out[size++] = *at;
+    }
+    (void)snprintf(out + size, RULE_TEXT_SIZE - size, ": %s",
+                   record->values[DASHBOARD_EXPRESSION]);
+}
+
+static void mark_rule(const struct settings *settings,
+                      struct rule_setting *rule) {
+    rule->is_from_dashboard = true;
+    rule->skips_program = settings->exec != NULL && !settings->dashboard_exec;
+}
+
+struct rule_setting *
+dashboard_settings_parse_rule(const struct dashboard_settings *dashboard,
+                              const struct dashboard_record *record,
+                              char problem[REASON_SIZE]) {
+    const struct settings *settings = dashboard->settings;
+    char text[RULE_TEXT_SIZE];
+    struct rule_setting *rule;
+    const char *remedy;
+
+    compose_rule(record, text);
+    rule = rule_setting_parse(text, &remedy);
+    if (rule != NULL) {
+        mark_rule(settings, rule);
+        remedy = strcmp(rule->name, record->values[DASHBOARD_RULE_NAME]) != 0
+                     ? "remove the spaces around the name"
+                     : rule_setting_admit(settings, rule);
+    }
+    (void)snprintf(problem, REASON_SIZE, "%s", remedy != NULL ? remedy : "");
+    if (remedy != NULL) {
+        rule_setting_free_list(rule);
+        return NULL;
+    }
+    if (!target_names_check_rule(settings, rule, problem)) {
+        rule->targets = "all";
+    }
+    if (rule->second != NULL) {
+        mark_rule(settings, rule->second);
+        rule->second->targets = rule->targets;
+    }
+    return rule;
+}
+
+/* Of the dashboard's rule with that name, or else the end of the list. */
+static struct rule_setting **find_link(struct settings *settings,
+                                       const char *name) {
+    struct rule_setting **link = &settings->rules;
+
+    while (*link != NULL &&
+           !((*link)->is_from_dashboard && strcmp((*link)->name, name) == 0)) {
+        link = &(*link)->next;
+    }
+    return link;
+}
+
+const char *
+dashboard_settings_explain(const struct dashboard_settings *dashboard,
+                           const struct dashboard_record *record,
+                           char out[REASON_SIZE]) {
+    char problem[REASON_SIZE];
+    struct rule_setting *rule =
+        dashboard_settings_parse_rule(dashboard, record, problem);
+    bool is_running = *find_link(dashboard->settings,
+                                 record->values[DASHBOARD_RULE_NAME]) != NULL;
+    const char *other =
+        dashboard->runs_rules ? "out of memory; restart qresd" : OTHER_RECORDER;
+
+    (void)snprintf(out, REASON_SIZE, "%s: %.*s",
+                   is_running ? "it notifies all targets" : "it does not run",
+                   REASON_SIZE - 32,
+                   is_running || rule == NULL ? problem : other);
+    rule_setting_free_list(rule);
+    return !is_running || problem[0] != '\0' ? out : NULL;
+}
+
+/* Takes `added`. The last events of the old rule are still routed by it. */
+static void replace_rule(struct dashboard_settings *dashboard,
+                         struct rule_setting **link,
+                         struct rule_setting *added) {
+    struct rule_setting *removed = *link;
+
+    if (!rule_set_change(dashboard->rules, dashboard->settings, dashboard->hook,
+                         removed, added)) {
+        rule_setting_free_list(added);
+        return;
+    }
+    *link = removed != NULL ? removed->next : NULL;
+    if (added != NULL) {
+        added->next = *link;
+        *link = added;
+    }
+    if (removed != NULL) {
+        removed->next = NULL;
+        rule_setting_free_list(removed);
+    }
+}
+
+static void remove_unlisted_rules(struct dashboard_settings *dashboard) {
+    struct rule_setting *next;
+
+    for (struct rule_setting *rule = dashboard->settings->rules; rule != NULL;
+         rule = next) {
+        const struct dashboard_record wanted = {DASHBOARD_RULE, {rule->name}};
+
+        next = rule->next;
+        if (rule->is_from_dashboard &&
+            dashboard_file_find(&dashboard->file, &wanted) == NULL) {
+            replace_rule(dashboard, find_link(dashboard->settings, rule->name),
+                         NULL);
+        }
+    }
+}
+
+/* Before the start, it only has to extend the list of the settings. */
+static void apply_listed_rules(struct dashboard_settings *dashboard,
+                               bool has_started) {
+    for (size_t i = 0; i < dashboard->file.records.count; i++) {
+        const struct dashboard_record *record =
+            &dashboard->file.records.items[i];
+        char problem[REASON_SIZE];
+        struct rule_setting *rule =
+            record->kind == DASHBOARD_RULE
+                ? dashboard_settings_parse_rule(dashboard, record, problem)
+                : NULL;
+        struct rule_setting **link;
+
+        if (rule == NULL) {
+            continue;
+        }
+        link = find_link(dashboard->settings, rule->name);
+        if (!has_started) {
+            *link = rule;
+        } else if (*link == NULL || strcmp((*link)->text, rule->text) != 0) {
+            replace_rule(dashboard, link, rule);
+        } else {
+            rule_setting_free_list(rule);
+        }
+    }
+}
+
+/* ---- life cycle --------------------------------------------------------- */
+
+static size_t count_rules(const struct dashboard_file *file) {
+    size_t count = 0;
+
+    for (size_t i = 0; i < file->records.count; i++) {
+        count += file->records.items[i].kind == DASHBOARD_RULE;
+    }
+    return count;
+}
+
+void dashboard_settings_open(struct dashboard_settings *dashboard) {
+    const struct settings *settings = dashboard->settings;
+    const struct dashboard_record *owner;
+    size_t count;
+
+    dashboard->hook->names.dashboard = &dashboard->file;
+    if (dashboard_file_read(&dashboard->file, dashboard->state,
+                            &dashboard->fault) != QRES_OK) {
+        dashboard_file_free(&dashboard->file);
+    }
+    owner = dashboard_file_find(
+        &dashboard->file, &(struct dashboard_record){.kind = DASHBOARD_OWNER});
+    dashboard->is_owner =
+        (owner != NULL &&
+         settings_is_same_recorder(strtoull(owner->values[0], NULL, 16),
+                                   settings_identify(settings))) ||
+        (settings->http != NULL &&
+         !row_delivery_has_other_recorder(dashboard->state));
+    count = count_rules(&dashboard->file);
+    dashboard->runs_rules =
+        count != 0 && dashboard->is_owner &&
+        rule_set_can_lock(dashboard->rules, dashboard->state);
+    if (dashboard->runs_rules) {
+        apply_listed_rules(dashboard, false);
+        news("rules from the dashboard: %zu", count);
+    } else if (count != 0 && !dashboard->is_owner) {
+        news("warning: this recorder does not run the dashboard's rules, which "
+             "were saved by one with other settings");
+    }
+}
+
+void dashboard_settings_report(struct dashboard_settings *dashboard) {
+    const struct dashboard_file *file = &dashboard->file;
+    char problem[REASON_SIZE];
+
+    if (dashboard->fault.result != QRES_OK) {
+        unprotected_raise(dashboard->hook, CAUSE,
+                          "The dashboard's rules are not running", "%s",
+                          dashboard->fault.reason);
+        return;
+    }
+    for (size_t i = 0; dashboard->is_owner && i < file->records.count; i++) {
+        const struct dashboard_record *record = &file->records.items[i];
+
+        if (record->kind == DASHBOARD_RULE &&
+            dashboard_settings_explain(dashboard, record, problem) != NULL) {
+            unprotected_raise(dashboard->hook, CAUSE,
+                              "A rule of the dashboard has a problem",
+                              "check the dashboard's rule %s, because %s",
+                              record->values[DASHBOARD_RULE_NAME], problem);
+            return;
+        }
+    }
+    unprotected_end(dashboard->hook, CAUSE,
+                    "The dashboard's settings are in effect",
+                    "the problem with the dashboard's settings is over; its "
+                    "rules now number %zu",
+                    count_rules(file));
+}
+
+int dashboard_settings_change(struct dashboard_settings *dashboard,
+                              const struct dashboard_record *removed,
+                              const struct dashboard_record *added,
+                              struct fault *fault) {
+    const bool is_rule =
+        (added != NULL ? added : removed)->kind == DASHBOARD_RULE;
+    char identity[17];
+    const struct dashboard_record owner = {DASHBOARD_OWNER, {identity}};
+    struct dashboard_edit edit = {removed, {added}};
+    struct dashboard_file changed = {0};
+
+    if (is_rule && !rule_set_can_lock(dashboard->rules, dashboard->state)) {
+        return fault_set(fault, QRES_E_STATE, OTHER_RECORDER);
+    }
+    (void)snprintf(identity, sizeof identity, "%" PRIx64,
+                   settings_identify(dashboard->settings));
+    edit.added[added != NULL] = is_rule ? &owner : NULL;
+    if (dashboard_file_change(&changed, dashboard->state, &edit, fault) !=
+        QRES_OK) {
+        dashboard_file_free(&changed);
+        return fault->result;
+    }
+    dashboard_file_free(&dashboard->file);
+    dashboard->file = changed;
+    /* A restored file may have rules, although only a name has changed. */
+    if (is_rule ||
+        (dashboard->is_owner && dashboard->fault.result != QRES_OK)) {
+        dashboard->is_owner = dashboard->runs_rules = true;
+        remove_unlisted_rules(dashboard);
+        apply_listed_rules(dashboard, true);
+        notifier_reroute(dashboard->notifier);
+    }
+    dashboard->fault = (struct fault){0};
+    dashboard_settings_report(dashboard);
+    return QRES_OK;
+}

@@ -1,0 +1,332 @@
+/*
+ * web_settings.c: lists, previews and changes the dashboard's rules and names.
+ *
+ * Module: recorder/daemon. Spec: spec/dashboard_settings.md.
+ */
+#include "recorder_daemon_private.h"
+#include "series_settings.h"
+#include "target_names.h"
+
+#define LOG_LINE_SIZE (5 * DASHBOARD_TEXT_MAX)
+
+/* ---- the list ----------------------------------------------------------- */
+
+static void write_rule(struct json *json, const char *name,
+                       const char *expression, bool is_from_dashboard,
+                       const char *problem) {
+    json_open(json, NULL, '{');
+    json_text(json, "name", name);
+    json_text(json, "expression", expression);
+    json_text(json, "origin",
+              is_from_dashboard ? "dashboard" : "configuration");
+    json_text(json, "problem", problem);
+    json_close(json, '}');
+}
+
+static void write_all_rules(struct json *json,
+                            const struct dashboard_settings *dashboard) {
+    json_open(json, "rules", '[');
+    for (const struct rule_setting *rule = dashboard->settings->rules;
+         rule != NULL && !rule->is_from_dashboard; rule = rule->next) {
+        write_rule(json, rule->name, rule->expression, false, NULL);
+    }
+    for (size_t i = 0; i < dashboard->file.records.count; i++) {
+        const struct dashboard_record *record =
+            &dashboard->file.records.items[i];
+        char problem[REASON_SIZE];
+
+        if (record->kind == DASHBOARD_RULE) {
+            write_rule(json, record->values[DASHBOARD_RULE_NAME],
+                       record->values[DASHBOARD_EXPRESSION], true,
+                       dashboard_settings_explain(dashboard, record, problem));
+        }
+    }
+    json_close(json, ']');
+}
+
+static void write_named_devices(struct json *json,
+                                const struct dashboard_settings *dashboard) {
+    json_open(json, "devices", '[');
+    for (size_t i = 0; i < dashboard->file.records.count; i++) {
+        const struct dashboard_record *record =
+            &dashboard->file.records.items[i];
+        const char *stored = record->values[DASHBOARD_STREAM];
+        char stream[STREAM_NAME_SIZE];
+
+        if (record->kind == DASHBOARD_DEVICE &&
+            strlen(stored) <= STREAM_NAME_MAX &&
+            stream_name_is_stored(stored)) {
+            stream_name_list(dashboard->state, stored, stream);
+            json_open(json, NULL, '{');
+            json_text(json, "stream", stream);
+            json_text(json, "key", record->values[DASHBOARD_KEY]);
+            json_text(json, "name", record->values[DASHBOARD_NAME]);
+            json_text(json, "group", record->values[DASHBOARD_GROUP]);
+            json_close(json, '}');
+        }
+    }
+    json_close(json, ']');
+}
+
+static void write_targets(struct json *json, const struct settings *settings,
+                          const struct notify_queue *queue) {
+    json_open(json, "targets", '[');
+    for (size_t i = 0; i < queue->lane_count; i++) {
+        const struct notify_lane *lane = &queue->lanes[i];
+
+        if (lane->kind != NULL) {
+            json_open(json, NULL, '{');
+            json_text(json, "name",
+                      lane->name != NULL ? lane->name : lane->kind);
+            json_bool(json, "is_default",
+                      target_names_select(NULL, settings->notify_to, lane->kind,
+                                          lane->name));
+            json_close(json, '}');
+        }
+    }
+    json_close(json, ']');
+    json_text(json, "program",
+              settings->exec == NULL     ? "none"
+              : settings->dashboard_exec ? "allowed"
+                                         : "excluded");
+    json_bool(json, "mqtt_events", settings->mqtt.events != NULL);
+}
+
+void web_write_dashboard_settings(const struct web_call *call,
+                                  struct json *json) {
+    const struct dashboard_settings *dashboard = call->web->config.dashboard;
+    char zone[SCHEDULE_ZONE_SIZE];
+
+    write_all_rules(json, dashboard);
+    write_named_devices(json, dashboard);
+    write_targets(json, dashboard->settings, &dashboard->notifier->queue);
+    json_text(json, "time_zone", rule_schedule_zone(zone));
+    json_bool(json, "is_read_only", dashboard->settings->http_read_only);
+    json_text(json, "problem",
+              dashboard->fault.result != QRES_OK ? dashboard->fault.reason
+                                                 : NULL);
+}
+
+/* ---- changes ------------------------------------------------------------ */
+
+static const char *describe_record(const struct dashboard_record *record,
+                                   char out[LOG_LINE_SIZE / 3]) {
+    const char *const *values = record != NULL ? record->values : NULL;
+
+    if (record == NULL) {
+        return "none";
+    }
+    if (record->kind == DASHBOARD_RULE) {
+        (void)snprintf(out, LOG_LINE_SIZE / 3, "\"%s: %s\"",
+                       values[DASHBOARD_RULE_NAME],
+                       values[DASHBOARD_EXPRESSION]);
+    } else {
+        (void)snprintf(out, LOG_LINE_SIZE / 3,
+                       "%.256s{%s} name=\"%s\" group=\"%s\"",
+                       values[DASHBOARD_STREAM], values[DASHBOARD_KEY],
+                       values[DASHBOARD_NAME], values[DASHBOARD_GROUP]);
+    }
+    return out;
+}
+
+/* Responds, and logs enough to undo the change. */
+static void save_change(const struct web_call *call,
+                        const struct dashboard_record *previous,
+                        const struct dashboard_record *next) {
+    const struct dashboard_record *either = next != NULL ? next : previous;
+    const struct source_set *set = call->web->config.status->set;
+    struct fault fault = {0};
+    char texts[2][LOG_LINE_SIZE / 3];
+    char line[LOG_LINE_SIZE];
+
+    if (either == NULL) {
+        http_answer(call->exchange, 204, NULL, NULL, 0);
+        return;
+    }
+    (void)snprintf(line, sizeof line,
+                   "%.64s (HTTP) changed a %s of the dashboard from %s to %s",
+                   http_peer(call->exchange).host,
+                   either->kind == DASHBOARD_RULE ? "rule" : "name",
+                   describe_record(previous, texts[0]),
+                   describe_record(next, texts[1]));
+    switch (dashboard_settings_change(call->web->config.dashboard, previous,
+                                      next, &fault)) {
+    case QRES_OK:
+        web_log_line(call->web, line);
+        /* A new rule starts from the stored values. */
+        for (size_t i = 0; i < set->count; i++) {
+            stream_flush(&set->sources[i].stream);
+        }
+        http_answer(call->exchange, 204, NULL, NULL, 0);
+        break;
+    case QRES_E_LIMIT:
+        http_refuse(call->exchange, 409, "limit", fault.reason);
+        break;
+    case QRES_E_STATE:
+        http_refuse(call->exchange, 409, "conflict", fault.reason);
+        break;
+    case QRES_E_DATA:
+        http_refuse(call->exchange, 500, "damaged", fault.reason);
+        break;
+    default:
+        http_refuse(call->exchange, 503, "unwritten", fault.reason);
+    }
+}
+
+static bool accept_record(const struct web_call *call,
+                          const struct dashboard_record *record) {
+    struct fault fault = {0};
+
+    if (dashboard_record_validate(record, &fault) != QRES_OK) {
+        http_refuse(call->exchange, 400, "invalid", fault.reason);
+    }
+    return fault.result == QRES_OK;
+}
+
+/* ---- rules -------------------------------------------------------------- */
+
+/* Returns the parsed rule of the request, or NULL after a refusal. */
+static struct rule_setting *read_rule(const struct web_call *call,
+                                      struct dashboard_record *record) {
+    struct rule_setting *rule;
+    char problem[REASON_SIZE];
+
+    *record = (struct dashboard_record){
+        DASHBOARD_RULE,
+        {web_influx_parameter(call->request, "name"),
+         web_influx_parameter(call->request, "expression")}};
+    if (!accept_record(call, record)) {
+        return NULL;
+    }
+    rule = dashboard_settings_parse_rule(call->web->config.dashboard, record,
+                                         problem);
+    if (problem[0] != '\0') {
+        http_refuse(call->exchange, 400, "invalid", problem);
+        rule_setting_free_list(rule);
+        return NULL;
+    }
+    return rule;
+}
+
+static const struct dashboard_record *find_rule(const struct web_call *call,
+                                                const char *name) {
+    return dashboard_file_find(
+        &call->web->config.dashboard->file,
+        &(struct dashboard_record){DASHBOARD_RULE, {name}});
+}
+
+static void refuse_unknown_rule(const struct web_call *call) {
+    http_refuse(call->exchange, 404, "rule",
+                "the dashboard has no such rule; it may have been removed, and "
+                "those of the configuration can be changed only there");
+}
+
+static void put_rule(const struct web_call *call) {
+    const char *replaced = web_influx_parameter(call->request, "replaces");
+    const struct dashboard_record *previous = find_rule(call, replaced);
+    struct dashboard_record record;
+    struct rule_setting *rule = read_rule(call, &record);
+
+    if (rule == NULL) {
+        return;
+    }
+    if (replaced[0] != '\0' && previous == NULL) {
+        refuse_unknown_rule(call);
+    } else if (strcmp(replaced, rule->name) != 0 &&
+               find_rule(call, rule->name) != NULL) {
+        http_refuse(call->exchange, 409, "conflict",
+                    "another rule has this name; choose another one");
+    } else {
+        save_change(call, previous, &record);
+    }
+    rule_setting_free_list(rule);
+}
+
+static void remove_named_rule(const struct web_call *call) {
+    const struct dashboard_record *previous =
+        find_rule(call, web_influx_parameter(call->request, "name"));
+
+    if (previous == NULL) {
+        refuse_unknown_rule(call);
+    } else {
+        save_change(call, previous, NULL);
+    }
+}
+
+static void preview_rule(const struct web_call *call) {
+    const unsigned limit_s = call->web->config.settings->max_query_seconds;
+    struct dashboard_record record;
+    struct rule_setting *rule = read_rule(call, &record);
+    char seconds[16];
+
+    if (rule != NULL) {
+        const char *const words[] = {RULE_PREVIEW_OPTION,
+                                     call->web->config.status->state,
+                                     rule->text, seconds, NULL};
+
+        (void)snprintf(seconds, sizeof seconds, "%u", limit_s);
+        web_run_child(call->web, call->request,
+                      &(struct web_child){words, HTTP_JSON, limit_s},
+                      call->exchange);
+    }
+    rule_setting_free_list(rule);
+}
+
+void web_put_rule(const struct web_call *call) {
+    web_with_form(call, put_rule);
+}
+
+void web_remove_rule(const struct web_call *call) {
+    web_with_form(call, remove_named_rule);
+}
+
+void web_preview_rule(const struct web_call *call) {
+    web_with_form(call, preview_rule);
+}
+
+/* ---- names -------------------------------------------------------------- */
+
+/* Whether a `series` setting would hide the new value. */
+static bool is_overridden(const char *configured, const char *value) {
+    return configured != NULL && value[0] != '\0' &&
+           strcmp(configured, value) != 0;
+}
+
+static void name_device(const struct web_call *call) {
+    const struct dashboard_settings *dashboard = call->web->config.dashboard;
+    const char *key = web_influx_parameter(call->request, "key");
+    const char *name = web_influx_parameter(call->request, "name");
+    const char *group = web_influx_parameter(call->request, "group");
+    char stream[STREAM_NAME_SIZE];
+    const struct dashboard_record record = {DASHBOARD_DEVICE,
+                                            {stream, key, name, group}};
+    struct series_options options;
+
+    if (!database_resolve_stream(dashboard->state,
+                                 web_influx_parameter(call->request, "stream"),
+                                 stream)) {
+        http_refuse(call->exchange, 404, "stream", NO_STREAM_TEXT);
+        return;
+    }
+    if (!accept_record(call, &record)) {
+        return;
+    }
+    options = series_options_find(dashboard->settings, dashboard->state, stream,
+                                  qres_cell_of(""), qres_cell_of(key));
+    if (is_overridden(options.device_name, name) ||
+        is_overridden(options.group, group)) {
+        http_refuse(call->exchange, 409, "conflict",
+                    is_overridden(options.group, group)
+                        ? "the configuration sets the group of this device; "
+                          "change its `series` setting instead"
+                        : "the configuration sets the name of this device; "
+                          "change its `series` setting instead");
+        return;
+    }
+    save_change(call, dashboard_file_find(&dashboard->file, &record),
+                name[0] != '\0' || group[0] != '\0' ? &record : NULL);
+}
+
+void web_name_device(const struct web_call *call) {
+    web_with_form(call, name_device);
+}
