@@ -5,6 +5,7 @@
   import { frame } from "./frame.svelte";
   import { activeAlerts, alertCount, isHandled } from "./health/alerts";
   import { pages } from "./pages";
+  import { setup } from "./setup/setup.svelte";
   import { theme } from "./theme.svelte";
   import TokenPrompt from "./TokenPrompt.svelte";
   import ZonePicker from "./ZonePicker.svelte";
@@ -100,6 +101,9 @@
   <p class="note">{frame.note}</p>
   <a href="#evidence">Simulation evidence</a>
 </footer>
+{#if setup.request}
+  {#await import("./setup/SetupDialog.svelte") then { default: SetupDialog }}<SetupDialog request={setup.request} />{/await}
+{/if}
 <TokenPrompt />
 
 <style>

@@ -38,38 +38,10 @@
         bind:value={token}
       />
       {#if prompt.wasRejected}<p role="alert">That token is wrong or read-only, or it only adds rows.</p>{/if}
-      <div>
+      <div class="actions">
         <button type="button" onclick={() => dialog?.close()}>Cancel</button>
         <button class="framed" value="send">Continue</button>
       </div>
     </form>
   </dialog>
 {/if}
-
-<style>
-  dialog {
-    width: 400px;
-    padding: 20px;
-    border: 1px solid var(--border);
-    border-radius: 8px;
-    background: var(--raised);
-    color: inherit;
-  }
-  dialog::backdrop {
-    background: #0008;
-  }
-  form {
-    display: grid;
-    gap: 12px;
-  }
-  h2 {
-    font-size: 15px;
-    font-weight: 600;
-  }
-  [role="alert"] {
-    color: var(--fault);
-  }
-  div {
-    text-align: right;
-  }
-</style>

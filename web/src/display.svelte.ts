@@ -2,7 +2,7 @@
 import { request } from "./explore/influxql";
 import { nameOf, tagsOf } from "./naming";
 
-interface Subject {
+export interface Subject {
   stream: string;
   /** Empty for a device. */
   field: string;
@@ -89,6 +89,11 @@ export const display = {
   async require(subjects: Subject[]): Promise<void> {
     await this.load(subjects);
     if (!subjects.every(lookUp)) throw new Error("the recorder did not send the names and units; try again");
+  },
+  /** After a change of names: looks them all up again when they are next shown. */
+  expire(): void {
+    for (const entry of Object.values(entries)) entry.expires = 0;
+    version++;
   },
 };
 

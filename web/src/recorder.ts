@@ -123,6 +123,7 @@ export interface Rule {
   expression: string;
   operator?: string;
   threshold?: number | string | null;
+  for_ms?: number;
   state: "unmatched" | "ok" | "pending" | "firing";
   /** Numbers of series. */
   series: number;

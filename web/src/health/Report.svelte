@@ -6,6 +6,7 @@
   import Answer from "../marks/Answer.svelte";
   import { responding } from "../members";
   import type { Alerts, Said, SensorCheck } from "../recorder";
+  import { setup } from "../setup/setup.svelte";
   import Storage from "../storage/Storage.svelte";
   import { count, megabytes, percent, some } from "../words";
   import { timestamp } from "../zone.svelte";
@@ -111,6 +112,7 @@
 <div class="controls">
   <input class="field" type="search" placeholder="Filter by name or status" aria-label="Filter all tables" bind:value={filter} />
   <label><input type="checkbox" bind:checked={showsFindings} /> List every reason</label>
+  <button class="framed" aria-haspopup="dialog" onclick={() => setup.open({ series: [] })}>Edit rules</button>
 </div>
 <Table
   title="Active alerts"

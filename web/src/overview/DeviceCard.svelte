@@ -3,10 +3,11 @@
   import { exploreLink } from "../explore/link";
   import { idOf } from "../explore/series";
   import Status from "../marks/Status.svelte";
+  import SetupButton from "../setup/SetupButton.svelte";
   import { LOOKS } from "../states";
   import { count } from "../words";
   import { timestamp } from "../zone.svelte";
-  import { collapsedRows, rowLabel, subjectOf, type Card, type Row } from "./cards";
+  import { collapsedRows, readingsOf, rowLabel, subjectOf, type Card, type Row } from "./cards";
   import { describeContact } from "./devices";
   import Icon from "./Icon.svelte";
   import Reasons from "./Reasons.svelte";
@@ -61,6 +62,7 @@
     {#if rows.length > 0}
       {#if device}<span title={timestamp(device.time)}>{describeContact(device, now, "Last contact ")}</span>{/if}
       <span class="period">{when === period.span ? "last" : "its last"} {period.label}</span>
+      <SetupButton series={readingsOf(card)} {device} {title} />
     {:else}
       No readings are stored yet
     {/if}
@@ -110,8 +112,11 @@
     grid-template-columns: fit-content(55%) minmax(40px, 1fr) fit-content(45%);
     gap: 2px 12px;
   }
-  button {
-    margin: -5px 0 -5px -9px;
+  .contact {
+    flex-wrap: wrap;
+  }
+  .contact :global(button) {
+    margin: -5px -9px;
     color: var(--adapting);
   }
   .period {

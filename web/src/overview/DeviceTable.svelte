@@ -5,10 +5,11 @@
   import { idOf } from "../explore/series";
   import { valueText } from "../health/values";
   import Status from "../marks/Status.svelte";
+  import SetupButton from "../setup/SetupButton.svelte";
   import { LOOKS } from "../states";
   import { count } from "../words";
   import { timestamp } from "../zone.svelte";
-  import { isAlarming, mainRows, worstState, type Row, type Section } from "./cards";
+  import { isAlarming, mainRows, readingsOf, worstState, type Row, type Section } from "./cards";
   import { describeContact, type Condition } from "./devices";
   import Reasons from "./Reasons.svelte";
   import { periodOf, rangeOf } from "./sparklines";
@@ -31,11 +32,11 @@
 <div class="panel">
   <table aria-label="Devices">
     <thead class="unseen">
-      <tr>{#each ["Device", "Status", "Latest values", "Last contact"] as header (header)}<th scope="col">{header}</th>{/each}</tr>
+      <tr>{#each ["Device", "Status", "Latest values", "Last contact", "Actions"] as header (header)}<th scope="col">{header}</th>{/each}</tr>
     </thead>
     {#each sections as { heading, isUrgent, cards }, i (i)}
       <tbody>
-        {#if heading}<tr><th scope="rowgroup" colspan="4"><h2>{heading}</h2></th></tr>{/if}
+        {#if heading}<tr><th scope="rowgroup" colspan="5"><h2>{heading}</h2></th></tr>{/if}
         {#each cards as card (card.id)}
           {@const device = card.device!}
           {@const rows = mainRows(card, VALUES_SHOWN)}
@@ -60,6 +61,7 @@
             <td class:minor={!isUrgent}>
               {#if rows.length > 0}<small title={timestamp(device.time)}>{describeContact(device, now)}</small>{/if}
             </td>
+            <td class="action">{#if rows.length > 0}<SetupButton series={readingsOf(card)} {device} title={card.title} />{/if}</td>
           </tr>
         {/each}
       </tbody>
@@ -104,6 +106,10 @@
   .values {
     width: 58%;
   }
+  .action {
+    padding: 0;
+    text-align: right;
+  }
   @media (max-width: 700px) {
     tr {
       display: flex;
@@ -111,8 +117,15 @@
       justify-content: space-between;
     }
     .values {
+      order: 1;
       width: 100%;
       padding-top: 0;
+    }
+    th {
+      flex: 1;
+    }
+    .values + td {
+      order: 1;
     }
     .minor {
       display: none;

@@ -20,12 +20,12 @@
     {briefReason(alert)}
   </small>
 {/each}
-{#each others as { rule, state, since_ms }, i (i)}
+{#each others as { rule, limit, state, since_ms }, i (i)}
   <small>
     {#if state === "ok" && isOverdue}
-      <Status state="stale" /> Rule “{rule}”
+      <Status state="stale" /> Rule “{rule}”{limit && ` (${limit})`}
     {:else if state === "ok"}
-      <Status state="healthy" label="OK" /> Rule “{rule}”
+      <Status state="healthy" label="OK" /> Rule “{rule}”{limit && ` (${limit})`}
     {:else}
       <Status state={RULE_STATES[state]} /> {rule}{#if since_ms}, for {duration((now - since_ms) / 1000)}{/if}
     {/if}

@@ -216,6 +216,9 @@ export function collapsedRows(card: Card): Row[] {
   return card.rows.filter((row) => chosen.has(row));
 }
 
+/** The choices for a rule, the most likely first. */
+export const readingsOf = ({ device, rows }: Card): Sensor[] => (device ? rankFields(rows) : rows).map(({ sensor }) => sensor);
+
 /** What a card mainly shows, for its icon. */
 export function subjectOf({ device, title, rows }: Card): string {
   return device ? rows.map(({ sensor }) => sensor.field).filter((field) => PRIMARY.test(field)).join() : title;

@@ -6,8 +6,8 @@ import type { Sensor } from "../health/archive";
 import { groupBy } from "../health/group";
 import { finder, problemFinder } from "../health/tables";
 import { compare } from "../naming";
-import type { RuleCheck, Said } from "../recorder";
-import { duration, roughlyAgo } from "../words";
+import type { Rule, RuleCheck, Said } from "../recorder";
+import { duration, exact, roughlyAgo } from "../words";
 
 /** One set of tags of a stream, or a stream without tags. */
 export interface Device {
@@ -23,7 +23,7 @@ export interface Device {
 /** What the recorder reports of one series, or of a device as a whole. */
 export interface Condition {
   alerts: Problem[];
-  checks: (RuleCheck & { rule: string })[];
+  checks: (RuleCheck & { rule: string; limit: string })[];
 }
 
 /** Without a sensor, it gives the condition of the device. */
@@ -60,9 +60,14 @@ export function awaitedDevices(stored: Device[], { status }: Said): Device[] {
   return status.streams.filter(({ name, silent_s }) => !known.has(name) && silent_s === null).map(({ name }) => toDevice(name, "", []));
 }
 
+function labelledChecks({ name, operator, threshold, for_ms, checks = [] }: Rule): Condition["checks"] {
+  const limit = [operator, typeof threshold === "number" ? exact(threshold) : threshold, for_ms && `for ${duration(for_ms / 1000)}`].filter(Boolean).join(" ");
+  return checks.map((one) => ({ ...one, rule: name, limit }));
+}
+
 export function conditionFinder(alerts: Problem[], { rules }: Said): ConditionOf {
   const alertsOf = groupBy([...alerts].sort((a, b) => +isHandled(a) - +isHandled(b)), ({ stream }) => stream);
-  const checksOf = groupBy(rules.flatMap(({ name, checks = [] }) => checks.map((one) => ({ ...one, rule: name }))), ({ stream }) => stream);
+  const checksOf = groupBy(rules.flatMap(labelledChecks), ({ stream }) => stream);
   const findAlerts = new Map([...alertsOf].map(([stream, own]) => [stream, problemFinder(stream, own)]));
   const findChecks = new Map([...checksOf].map(([stream, own]) => [stream, finder(own, ({ series }) => series ?? "")]));
   return ({ stream, key }, sensor) => {

@@ -1,0 +1,170 @@
+<!-- SetupDialog.svelte: the name and group of a device, and the rules of a device, a chart or the recorder. -->
+<script lang="ts">
+  import { tick } from "svelte";
+  import { connection } from "../connection.svelte";
+  import { display } from "../display.svelte";
+  import { request as fetchJson } from "../explore/influxql";
+  import { compare, nameOf } from "../naming";
+  import { write } from "../writer.svelte";
+  import { selectorOf, type Settings, type StoredRule } from "./rule_draft";
+  import RuleForm from "./RuleForm.svelte";
+  import { setup, type SetupRequest } from "./setup.svelte";
+
+  const { request }: { request: SetupRequest } = $props();
+
+  const { series, device } = $derived(request);
+  let dialog = $state<HTMLDialogElement>();
+  let settings = $state.raw<Settings>();
+  /** The open form. A new rule has none to replace. */
+  let edited = $state.raw<{ rule?: StoredRule }>();
+  let removed = $state.raw<StoredRule>();
+  let showsAll = $state(false);
+  let notice = $state("");
+  let error = $state("");
+
+  const shown = $derived(device && display.of({ ...device, field: "" }));
+  const stored = $derived(settings?.devices.find(({ stream, key }) => stream === device?.stream && key === device.key));
+  let name = $derived(stored?.name ?? "");
+  let group = $derived(stored?.group ?? "");
+  const groups = $derived([...new Set(settings?.devices.map((one) => one.group))].filter(Boolean).sort(compare));
+  const rules = $derived(settings?.rules.filter((rule) => showsAll || series.length === 0 || isRelated(rule)) ?? []);
+  const canChange = $derived(settings?.is_read_only === false);
+
+  /** The recorder lists the series of a new rule only after a few seconds. */
+  function isRelated({ name, expression }: StoredRule): boolean {
+    const checks = connection.said?.rules.find((rule) => rule.name === name)?.checks ?? [];
+    return series.some(
+      (one) =>
+        [false, true].some((isForAll) => expression.startsWith(`${selectorOf(one, isForAll)} `)) ||
+        checks.some((check) => check.stream === one.stream && [nameOf(one), `${one.field}{}`, `{${one.key}}`, ""].includes(check.series ?? "")),
+    );
+  }
+
+  async function load(): Promise<void> {
+    try {
+      settings = await fetchJson<Settings>("dashboard", {});
+    } catch (cause) {
+      error = `Cannot load the rules: ${(cause as Error).message}.`;
+    }
+  }
+
+  /** The control that had the focus is gone afterwards. */
+  async function showForm(next: typeof edited): Promise<void> {
+    [edited, error] = [next, ""];
+    await tick();
+    dialog?.querySelector<HTMLElement>(next ? "select, input" : ".actions:last-child button")?.focus();
+  }
+
+  async function change(path: string, form: Record<string, string>, done: string): Promise<boolean> {
+    [error, notice] = ["", ""];
+    try {
+      if (!(await write(path, new URLSearchParams(form)))) return false;
+    } catch (cause) {
+      error = `Nothing was changed: ${(cause as Error).message}.`;
+      return false;
+    }
+    await load();
+    [notice, removed] = [done, undefined];
+    return true;
+  }
+
+  async function saveRule(name: string, expression: string): Promise<void> {
+    if (await change("rules", { name, expression, replaces: edited?.rule?.name ?? "" }, `The rule “${name}” is in effect.`)) await showForm(undefined);
+  }
+
+  async function removeRule(rule: StoredRule): Promise<void> {
+    if (!(await change("rules/remove", { name: rule.name }, `The rule “${rule.name}” is removed.`))) return;
+    removed = rule;
+    await showForm(undefined);
+  }
+
+  async function saveName(event: Event): Promise<void> {
+    event.preventDefault();
+    const form = { stream: device!.stream, key: device!.key, name: name.trim(), group: group.trim() };
+    if (await change("devices", form, "The name and group are saved.")) display.expire();
+  }
+
+  $effect(() => dialog?.showModal());
+  void load();
+</script>
+
+<dialog class="status-page setup" bind:this={dialog} aria-labelledby="setup-title" onclose={setup.close}>
+  {#if edited && settings}
+    <RuleForm {settings} {series} rule={edited.rule} {error} onsave={saveRule} oncancel={() => showForm(undefined)} />
+  {:else}
+    <form onsubmit={saveName}>
+      <h2 id="setup-title">{shown ? `Set up ${shown.device}` : "Rules"}</h2>
+      {#if settings?.is_read_only}<p>The setting <code>http-read-only</code> allows no changes here.</p>{/if}
+      {#if settings?.problem}<p role="alert">{settings.problem}</p>{/if}
+      {#if shown}
+        <div class="line names">
+          <label>Name <input class="field" placeholder={stored?.name ? "" : shown.device} disabled={!canChange} bind:value={name} /></label>
+          <label>Group <input class="field" placeholder={(!stored?.group && shown.group) || "such as a room"} list="setup-groups" disabled={!canChange} bind:value={group} /></label>
+          <button class="framed" disabled={!canChange}>Save name</button>
+          <datalist id="setup-groups">{#each groups as one (one)}<option value={one}></option>{/each}</datalist>
+        </div>
+        <h3>Rules</h3>
+      {/if}
+      {#each rules as rule (rule.origin + rule.name)}
+        <div class="line rule">
+          <p>
+            <b>{rule.name}</b>
+            <small><code>{rule.expression}</code></small>
+            {#if rule.problem}<span role="alert">Check this rule, because {rule.problem}.</span>{/if}
+          </p>
+          {#if rule.origin === "configuration"}
+            <small>From the configuration file</small>
+          {:else if canChange}
+            <button type="button" class="quiet" aria-label="Change {rule.name}" onclick={() => showForm({ rule })}>Change</button>
+            <button type="button" class="quiet" aria-label="Remove {rule.name}" onclick={() => removeRule(rule)}>Remove</button>
+          {/if}
+        </div>
+      {:else}
+        {#if settings}<p>{series.length > 0 ? "No rule checks these readings." : "There are no rules. Add one from a device in Overview, or from a chart."}</p>{/if}
+      {/each}
+      <p class="line" role="status">
+        {notice}
+        {#if removed}<button type="button" class="framed" onclick={() => saveRule(removed!.name, removed!.expression)}>Undo</button>{/if}
+      </p>
+      {#if error}<p role="alert">{error}</p>{/if}
+      <div class="actions">
+        {#if settings && rules.length < settings.rules.length}<button type="button" class="quiet" onclick={() => (showsAll = true)}>Show all rules</button>{/if}
+        <button type="button" onclick={() => dialog?.close()}>Close</button>
+        <button type="button" class="framed" disabled={!canChange} onclick={() => showForm({})}>Add rule</button>
+      </div>
+    </form>
+  {/if}
+</dialog>
+
+<style>
+  .setup :global {
+    label {
+      display: grid;
+      gap: 4px;
+    }
+    .line {
+      display: flex;
+      flex-wrap: wrap;
+      align-items: center;
+      gap: 8px;
+    }
+    label > .field {
+      width: 100%;
+    }
+    select {
+      appearance: auto;
+    }
+    small {
+      display: block;
+      font-size: 12px;
+      color: var(--ink2);
+    }
+  }
+  .names label,
+  .rule p {
+    flex: 1 1 140px;
+  }
+  .names button {
+    align-self: end;
+  }
+</style>
