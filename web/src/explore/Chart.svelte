@@ -4,9 +4,10 @@
   import type uPlot from "uplot";
   import { zone } from "../zone.svelte";
   import { colourOf, limitLabel, roundedLabel, stateColours } from "./appearance";
-  import { nearest } from "./lines";
+  import { endOf, nearest } from "./lines";
   import { alertsOf, type Plotted } from "./loader.svelte";
   import { limitsOf, type Panel } from "./panels";
+  import { periodLabel } from "./periods";
   import { createPlot, fixedHeight, layersOf, type Scene } from "./plot";
   import { opacityOf } from "./plot_marks";
   import ScaleControl from "./ScaleControl.svelte";
@@ -46,6 +47,9 @@
   let drawn: Scene;
   const { lines, title } = $derived(panel);
   const { step, source } = $derived(data);
+  const { per } = $derived(lines[0]!);
+  const isRough = $derived(lines.some(({ remarks }) => [...(remarks?.values() ?? [])].some((one) => one.isPartial || one.isEstimate)));
+  const cursorTime = $derived(Math.round(timeAt(range, cursor ?? 0.5)));
   const buckets = $derived(lines.flatMap((line) => line.buckets));
   const { scale, range: y, clipped } = $derived(vertical);
   const alerts = $derived(alertsOf(data, lines));
@@ -125,8 +129,8 @@
     const steps = { ArrowLeft: -1, ArrowRight: 1, Home: -Infinity, End: Infinity }[event.key];
     if (!steps || event.altKey || buckets.length === 0) return;
     event.preventDefault();
-    const times = unique(buckets.map(([time]) => time)).sort((a, b) => a - b);
-    const current = times.indexOf(nearest(buckets, timeAt(range, cursor ?? 0.5), Infinity)![0]);
+    const times = unique(buckets.map((bucket) => (per ? (bucket[0] + endOf(bucket)) / 2 : bucket[0]))).sort((a, b) => a - b);
+    const current = times.indexOf(nearest(times.map((time) => [time]), timeAt(range, cursor ?? 0.5), Infinity)![0]!);
     const time = times[clamp(current + steps * (event.shiftKey ? 20 : 1), times.length - 1)]!;
     cursor = (time - range.from) / (range.to - range.from);
     pointer = { x: cursor * plot!.over.offsetWidth, y: plot!.over.offsetHeight / 2, time };
@@ -148,6 +152,7 @@
     <b>{title}</b>
     {#each keys.length <= KEYS_MAX ? keys : [] as [colour, name], i (i)}<span class="key" style:--key={colour}>{name}</span>{/each}
     <small>
+      {#if per}Increase per {per}{isRough ? ". Pale: incomplete or estimated" : ""}{/if}
       {#if clipped.some((value) => value !== undefined)}Clipped:{/if}
       {#if clipped[0] !== undefined}▼ to {roundedLabel(clipped[0])}{/if}
       {#if clipped[1] !== undefined}▲ to {roundedLabel(clipped[1])}{/if}
@@ -167,7 +172,7 @@
     tabindex="0"
     aria-label="Cursor in the chart of {title}"
     aria-valuenow={Math.round(100 * clamp(cursor ?? 0.5, 1))}
-    aria-valuetext={source.axis.label(Math.round(timeAt(range, cursor ?? 0.5)))}
+    aria-valuetext={per ? periodLabel(cursorTime, per) : source.axis.label(cursorTime)}
     aria-describedby={pointer && id}
     bind:this={element}
     bind:clientWidth={width}

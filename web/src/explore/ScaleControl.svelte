@@ -19,6 +19,7 @@
 {#if applied.includes("..")}<button class="quiet" onclick={() => onscale("")}>Reset y</button>{/if}
 {#each ["y min", "y max"] as label, i (label)}
   <input
+    class="optional"
     type="text"
     aria-label={label}
     placeholder={label}
@@ -26,7 +27,7 @@
     onchange={({ currentTarget }) => change(i, currentTarget.value)}
   />
 {/each}
-<label>
+<label class="optional">
   <input type="checkbox" checked={applied === ROBUST} onchange={() => onscale(applied === ROBUST ? "" : ROBUST)} />
   Ignore outliers
 </label>

@@ -1,12 +1,13 @@
 <!-- Statistics.svelte: statistics of each series, for the range or at the cursor. -->
 <script lang="ts">
   import { labelOf, withLabels } from "../naming";
-  import { count, percent } from "../words";
+  import { count, percent, some } from "../words";
   import { colourOf, roundedLabel, stateColours, valueLabel } from "./appearance";
   import { bucketLabel, lengthLabel } from "./axis";
-  import { heldAt, nearest, totalsOf, weightOf } from "./lines";
+  import { barAt, heldAt, nearest, readingsIn, summaryOf, totalsOf, weightOf } from "./lines";
   import type { Data, Trace } from "./loader.svelte";
   import type { Line } from "./panels";
+  import { periodLabel } from "./periods";
   import { idOf, type Bucket } from "./series";
   import { HOUR } from "./time";
 
@@ -29,21 +30,21 @@
 
   const sum = (buckets: Bucket[], term: (bucket: Bucket) => number): number => buckets.reduce((total, one) => total + term(one), 0);
 
-  function selected({ buckets, isHeld }: Trace): Bucket[] {
+  function selected({ buckets, isHeld, per }: Trace): Bucket[] {
     if (cursor === undefined) return buckets;
-    const held = isHeld && heldAt(buckets, cursor, 2 * data.step);
+    const held = per ? barAt(buckets, cursor) : isHeld && heldAt(buckets, cursor, 2 * data.step);
     return buckets.filter((one) => (isHeld ? one === held : one[0] === time));
   }
 
-  function statistics(own: Bucket[], unit: string): string[] {
+  const completeBars = ({ buckets, remarks }: Trace): Bucket[] => buckets.filter(([start]) => !remarks!.get(start)?.isPartial);
+
+  function statistics(trace: Trace): string[] {
+    const { per, unit } = trace;
+    const own = per && cursor === undefined ? completeBars(trace) : selected(trace);
     if (own.length === 0) return ["–", "–", "–"];
-    const total = sum(own, weightOf);
-    const mean = total > 0 ? sum(own, (bucket) => bucket[3] * (weightOf(bucket) / total)) : own[0]![3];
-    return [
-      valueLabel(Math.min(...own.map((bucket) => bucket[1])), unit),
-      roundedLabel(mean, unit),
-      valueLabel(Math.max(...own.map((bucket) => bucket[2])), unit),
-    ];
+    if (per) return summaryOf(own, () => 1).map((value) => roundedLabel(value, unit));
+    const [min, mean, max] = summaryOf(own);
+    return [valueLabel(min, unit), roundedLabel(mean, unit), valueLabel(max, unit)];
   }
 
   function predictions({ estimates, forecast, unit }: Trace, at: number): string {
@@ -61,6 +62,8 @@
   <caption>
     {#if time === undefined}
       Whole range; drag over the chart to zoom
+    {:else if lines.every(({ per }) => per && per === lines[0]!.per)}
+      {periodLabel(cursor!, lines[0]!.per!)}
     {:else}
       {bucketLabel(data.source.axis, time, all.length > 0 ? data.step : 1)}
     {/if}
@@ -79,7 +82,14 @@
         <th scope="row" title="{trace.series.stream}:{labelOf(trace.series)}">
           <i style:background={trace.states ? undefined : colourOf(trace.index)}></i>
           {trace.title}
-          {#if trace.estimates || trace.forecast}
+          {#if trace.per && trace.buckets.length > 0}
+            <small>
+              <span style:visibility={time === undefined ? undefined : "hidden"}>
+                Total {roundedLabel(sum(trace.buckets, (bar) => bar[3]), trace.unit)}. Statistics of {some(completeBars(trace).length, `complete ${trace.per}`)}.
+              </span>
+              {#if cursor !== undefined}<span>Increase in {periodLabel(cursor, trace.per)}</span>{/if}
+            </small>
+          {:else if trace.estimates || trace.forecast}
             <!-- The note keeps its space, so that the chart does not resize under the cursor. -->
             <small>
               <span style:visibility={time === undefined ? undefined : "hidden"}>
@@ -104,9 +114,9 @@
             {/each}
           </td>
         {:else}
-          {#each statistics(own, trace.unit) as text, i (i)}<td>{text}</td>{/each}
+          {#each statistics(trace) as text, i (i)}<td>{text}</td>{/each}
         {/if}
-        <td>{count(sum(own, (bucket) => bucket[4]))}</td>
+        <td>{count(readingsIn(own))}</td>
       </tr>
     {/each}
   </tbody>

@@ -1,9 +1,10 @@
 <!-- Toolbar.svelte: the time range, chart options and export. -->
 <script lang="ts">
+  import { saveFile } from "../spreadsheet";
   import { zone } from "../zone.svelte";
   import { queryFor } from "./answer";
   import type { Axis } from "./axis";
-  import { DRAWINGS, type Download, type Range, type Series } from "./series";
+  import { DRAWINGS, PERS, type Download, type Per, type Range, type Series } from "./series";
   import { LIMITS, PRESETS } from "./time";
   import { checkRange, isRelative, resolveRange, type Ends, type Option, type View } from "./view";
 
@@ -17,8 +18,10 @@
     isFile: boolean;
     onchange: (change: Partial<View>) => void;
     onzoom: (range: Range) => void;
+    /** Undefined while there is nothing to export. */
+    ontable: ((per: Per) => void) | undefined;
   }
-  const { view, series, axis, range, downloads, isFile, onchange, onzoom }: Props = $props();
+  const { view, series, axis, range, downloads, isFile, onchange, onzoom, ontable }: Props = $props();
 
   /** The new ends, as fractions of the current range. */
   const MOVES = [
@@ -36,6 +39,8 @@
   let draft = $state<Ends>();
   let isEdited = $state(false);
   let problem = $state("");
+  /** On a phone, a button shows the controls of the class `optional`; see Workspace.svelte. */
+  let showsOptions = $state(false);
   const ends = $derived(draft ?? { from: shown("from"), to: shown("to") });
   const chosen = $derived(JSON.stringify([view.range, zone.name]));
   const preset = $derived(typeof view.range === "string" ? view.range : "");
@@ -68,11 +73,7 @@
     onzoom({ from: from + start * (to - from), to: from + end * (to - from) });
   }
 
-  function save({ name, content }: Download): void {
-    const href = typeof content === "string" ? content : URL.createObjectURL(content());
-    Object.assign(document.createElement("a"), { href, download: name }).click();
-    if (href !== content) setTimeout(() => URL.revokeObjectURL(href), 60000);
-  }
+  const save = ({ name, content }: Download): void => saveFile(name, typeof content === "string" ? content : content());
 </script>
 
 {#snippet option(name: Option, label: string, also: Partial<View> = {})}
@@ -100,7 +101,8 @@
       </button>
     {/each}
   </span>
-  <form onsubmit={apply} oninput={() => (isEdited = true)}>
+  <button class="framed export options" aria-expanded={showsOptions} onclick={() => (showsOptions = !showsOptions)}>More</button>
+  <form class="optional" onsubmit={apply} oninput={() => (isEdited = true)}>
     {#each ENDS as [end, label] (end)}
       {#if end === "to"}to{/if}
       <input
@@ -116,7 +118,7 @@
   </form>
   {#if !isFile}
     <button
-      class="framed"
+      class="framed optional"
       aria-pressed={view.query !== undefined}
       onclick={() => onchange({ query: view.query === undefined ? queryFor(series) : undefined, table: false })}
     >
@@ -125,7 +127,7 @@
   {/if}
   {#if downloads.length > 1}
     <select
-      class="export"
+      class="export optional"
       aria-label="Export CSV"
       onchange={({ currentTarget }) => {
         save(downloads[currentTarget.selectedIndex - 1]!);
@@ -136,13 +138,13 @@
       {#each downloads as { label }, i (i)}<option>{label}</option>{/each}
     </select>
   {:else}
-    <button class="framed export" disabled={!downloads[0]} onclick={() => save(downloads[0]!)}>
+    <button class="framed export optional" disabled={!downloads[0]} onclick={() => save(downloads[0]!)}>
       Export CSV
     </button>
   {/if}
 </div>
 {#if problem}<p role="alert">{problem}</p>{/if}
-<div>
+<div class="optional">
   <select
     aria-label="Chart layout"
     value={view.split ? "series" : view.units ? "unit" : "field"}
@@ -168,6 +170,20 @@
       {@render option("forecast", "24 h forecast")}
     {:else if view.rows || axis.title !== "Row"}
       {@render option("rows", "Plot against the row number", { range: "all" })}
+    {/if}
+    {#if !isFile}
+      <select
+        class="export"
+        aria-label="Export table"
+        disabled={!ontable}
+        onchange={({ currentTarget }) => {
+          ontable!(currentTarget.value as Per);
+          currentTarget.selectedIndex = 0;
+        }}
+      >
+        <option>Export table</option>
+        {#each PERS as value (value)}<option {value}>{value === "reading" ? "All readings" : `Row per ${value}`}</option>{/each}
+      </select>
     {/if}
   {/if}
 </div>
@@ -197,5 +213,10 @@
   }
   .export {
     margin-left: auto;
+  }
+  @media (min-width: 701px) {
+    .options {
+      display: none;
+    }
   }
 </style>

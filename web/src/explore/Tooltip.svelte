@@ -3,9 +3,11 @@
   import Status from "../marks/Status.svelte";
   import { colourOf, reasonOf, roundedLabel, stateColours, subjectOf, textOf, valueLabel } from "./appearance";
   import { bucketLabel, lengthLabel } from "./axis";
-  import { distanceTo, endOf, heldAt, nearest, weightOf } from "./lines";
+  import { barAt, distanceTo, endOf, heldAt, nearest, weightOf } from "./lines";
   import type { Line } from "./panels";
+  import { periodLabel } from "./periods";
   import type { Scene } from "./plot";
+  import { slotOf } from "./plot_marks";
   import { concerns, type Alert, type Bucket } from "./series";
   import { HOUR } from "./time";
 
@@ -38,9 +40,11 @@
     line.states
       ? (box.height * (lines.indexOf(line) + 0.5)) / lines.length
       : nearest([min, max, mean].map((value) => [yOf(value)]), pointer.y, Infinity)![0]!;
-  const distance = (one: Reading): number => 4 * offset(one.bucket) + Math.abs(closestY(one) - pointer.y);
+  const middleOf = ({ line, bucket }: Reading): number => slotOf(bucket, line, lines).reduce((from, to) => (from + to) / 2);
+  const distance = (one: Reading): number =>
+    one.line.per ? Math.abs(middleOf(one) - time) : 4 * offset(one.bucket) + Math.abs(closestY(one) - pointer.y);
   const byDistance = (a: Reading, b: Reading) => distance(a) - distance(b);
-  const heldBy = ({ buckets }: Line) => heldAt(buckets, time, pointer.time === undefined ? SNAP * perPixel : 0);
+  const heldBy = ({ buckets, per }: Line) => (per ? barAt(buckets, time) : heldAt(buckets, time, pointer.time === undefined ? SNAP * perPixel : 0));
 
   const target = $derived.by(() => {
     if (isOnStrip) return undefined;
@@ -50,7 +54,7 @@
     const least = near.reduce((min, { line, bucket }) => (line.isHeld ? min : Math.min(min, offset(bucket))), REACH);
     return near.filter(({ bucket }) => offset(bucket) <= least + SNAP).sort(byDistance)[0];
   });
-  const moment = $derived(target ? Math.min(Math.max(time, target.bucket[0]), endOf(target.bucket)) : time);
+  const moment = $derived(target?.line.per ? middleOf(target) : target ? Math.min(Math.max(time, target.bucket[0]), endOf(target.bucket)) : time);
   const rows = $derived(
     lines.flatMap((line) => {
       const bucket = target && (line.isHeld ? heldBy(line) : nearest(line.buckets, moment, (REACH / 4) * perPixel));
@@ -59,6 +63,8 @@
   );
   const byPosition = (a: Reading, b: Reading) => (a.line.states ? closestY(a) - closestY(b) : b.bucket[3] - a.bucket[3]);
   const heading = $derived.by(() => {
+    const { per } = lines[0]!;
+    if (per) return `${periodLabel(time, per)}: increase per ${per}`;
     if (!target?.line.isHeld) return bucketLabel(axis, target?.bucket[0] ?? Math.floor(time / step) * step, step);
     const [start] = target.bucket;
     return `${lengthLabel(axis, endOf(target.bucket) - start)} from ${axis.label(start)}`;
@@ -104,6 +110,10 @@
     {#if line.states}
       {@const { fill } = stateColours(line.states)[mean]!}
       {@render row(line, lengthLabel(axis, weightOf(bucket)), line.states[mean]!.name, line === target?.line, fill)}
+    {:else if line.per}
+      {@const remark = line.remarks!.get(start)?.text}
+      {@render row(line, line === target?.line ? "" : (remark?.match(/Incomplete|Estimated/)?.[0] ?? ""), roundedLabel(mean, line.unit), line === target?.line)}
+      {#if remark && line === target?.line}<p><small>{remark}</small></p>{/if}
     {:else}
       {@const spread = min < max ? `${roundedLabel(min)} to ${roundedLabel(max)}` : ""}
       {@const note = line.isHeld || start === moment ? spread : `at ${axis.toInput(start)}`}

@@ -10,10 +10,11 @@
   import { csvFile } from "./csv_export";
   import { alertsOf, Loader, messageOf, recorderVersion, rounded, shownRange } from "./loader.svelte";
   import { arrange, scaleIn, type Panel } from "./panels";
+  import PerControl from "./PerControl.svelte";
   import Picker from "./Picker.svelte";
   import PinButton from "./PinButton.svelte";
   import QueryBox from "./QueryBox.svelte";
-  import type { Download, Range, Series, Source } from "./series";
+  import type { Download, Per, Range, Series, Source } from "./series";
   import Statistics from "./Statistics.svelte";
   import { iso, timeAt } from "./time";
   import Toolbar from "./Toolbar.svelte";
@@ -35,6 +36,7 @@
   let isListOpen = $state(false);
   let width = $state(0);
   let cursor = $state<number>();
+  let exporting = $state({ isBusy: false, problem: "" });
   let nextList = 0;
   let listedVersion: string | undefined;
 
@@ -49,7 +51,7 @@
   const downloads = $derived(
     data?.sheets?.map(downloadOf) ?? (data ? source.downloads(filled, data.range, catalog ?? []) : []),
   );
-  const errors = $derived([...view.problems, loader.error || listError].filter(Boolean));
+  const errors = $derived([...view.problems, loader.error || listError, exporting.problem].filter(Boolean));
 
   async function list(): Promise<void> {
     const [start, current] = [performance.now(), recorderVersion()];
@@ -71,8 +73,8 @@
   $effect(() => () => listing.abort());
   $effect(() => {
     const facts = [
-      data && data.step > 1 && lines.some((line) => !line.isHeld) && `Line: mean per ${source.axis.spanLabel(data.step)}. Bars: minimum to maximum.`,
-      lines.some((line) => line.isHeld && !line.states) && "Steps: means are weighted by time.",
+      data && data.step > 1 && lines.some((line) => !line.isHeld) && `Line: mean per ${source.axis.spanLabel(data.step)}. ${lines.some(({ per }) => per) ? "Its bars" : "Bars"}: minimum to maximum.`,
+      lines.some((line) => line.isHeld && !line.states && !line.per) && "Steps: means are weighted by time.",
       lines.some((line) => line.estimates) && "Dashed: estimate, 95 % interval.",
       lines.some((line) => line.forecast) && "Dotted: forecast, 90 % interval.",
     ];
@@ -84,6 +86,7 @@
   });
 
   function onchange(change: Partial<View>): void {
+    exporting.problem = "";
     address.go("explore", writeView({ ...view, ...change }));
   }
 
@@ -98,6 +101,15 @@
     else onchange({ query, only: [], range: followsRange(query) ? view.range : "all" });
   }
 
+  async function ontable(per: Per): Promise<void> {
+    const job = { data: data!, lines, view, signal: listing.signal };
+    exporting = { isBusy: true, problem: "" };
+    const problem = await import("./table_export")
+      .then(({ exportTable }) => exportTable(job, per))
+      .catch((error: unknown) => `Cannot export the table: ${messageOf(error)}`);
+    exporting = { isBusy: false, problem };
+  }
+
   function downloadOf({ title, columns, rows }: Sheet): Download {
     const text = (cell: unknown, i: number) => (columns[i] === "time" && typeof cell === "number" ? iso(cell) : cell);
     return { label: title, name: "query.csv", content: () => csvFile([columns, ...rows.map((row) => row.map(text))]) };
@@ -108,6 +120,7 @@
   {#if !isFile && !data?.sheets}
     {@const scales = new Map([[panel.family, scaleIn(view, panel)]])}
     {@const series = panel.lines.map((line) => line.series)}
+    <PerControl lines={panel.lines} {view} {onchange} />
     <PinButton view={{ ...view, series, scales, only: [] }} title={panel.title} />
   {/if}
 {/snippet}
@@ -122,7 +135,9 @@
   </section>
   <section class="charts" aria-label="Charts" bind:offsetWidth={width}>
     <div class="screen" class:short={lines.length > 0 && lines.every((line) => line.states)}>
-      <Toolbar {view} series={typed} axis={source.axis} range={data?.range} {downloads} {isFile} {onchange} {onzoom} />
+      <Toolbar {view} series={typed} axis={source.axis} range={data?.range} {downloads} {isFile} {onchange} {onzoom}
+        ontable={filled.length > 0 && !exporting.isBusy ? ontable : undefined} />
+      {#if exporting.isBusy}<p role="status">Preparing the table…</p>{/if}
       {#if view.query !== undefined}
         <QueryBox query={view.query} {onrun}>
           {#if data?.sheets?.length}<PinButton view={{ ...view, series: [] }} title={view.query} />{/if}
@@ -214,6 +229,11 @@
       display: block;
     }
     [aria-expanded="false"] + .picker {
+      display: none;
+    }
+  }
+  @media (max-width: 700px) {
+    .screen:has(:global(.options[aria-expanded="false"])) :global(.optional) {
       display: none;
     }
   }

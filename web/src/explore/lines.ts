@@ -2,6 +2,7 @@
 import { findGaps } from "../marks/gaps";
 import { groupBy, type Bucket, type Curve, type Prediction, type Range } from "./series";
 import { HOUR } from "./time";
+import { extremes } from "./y_range";
 
 type Columns = [number[], ...(number | null)[][]];
 
@@ -38,7 +39,17 @@ function toColumns(rows: (Bucket | Prediction)[], order: number[], isGap: (i: nu
 export const endOf = (bucket: Bucket): number => bucket[5] ?? bucket[0];
 /** Its share in a mean: a duration, or a number of samples. */
 export const weightOf = (bucket: Bucket): number => bucket[6] ?? bucket[4];
+export const readingsIn = (buckets: Bucket[]): number => buckets.reduce((sum, bucket) => sum + bucket[4], 0);
 export const distanceTo = (bucket: Bucket, time: number): number => Math.max(bucket[0] - time, time - endOf(bucket), 0);
+
+/** Of at least one bucket. */
+export function summaryOf(buckets: Bucket[], weigh = weightOf): [min: number, mean: number, max: number] {
+  const total = buckets.reduce((sum, bucket) => sum + weigh(bucket), 0);
+  const mean = total > 0 ? buckets.reduce((sum, bucket) => sum + bucket[3] * (weigh(bucket) / total), 0) : buckets[0]![3];
+  return [extremes(buckets.map((bucket) => bucket[1]))[0], mean, extremes(buckets.map((bucket) => bucket[2]))[1]];
+}
+
+export const barAt = (buckets: Bucket[], time: number): Bucket | undefined => buckets.find((bar) => bar[0] <= time && time < endOf(bar));
 
 /** For each bucket, whether the line is interrupted before it. */
 export function gapsOf({ buckets, isHeld, hold }: Curve, step: number): boolean[] {

@@ -1,9 +1,12 @@
 /* loader.svelte.ts: loads a view: the readings first, then alerts and predictions. */
 import { untrack } from "svelte";
 import { connection } from "../connection.svelte";
+import { labelOf } from "../naming";
+import { zone } from "../zone.svelte";
 import { loadAnswer, type Sheet } from "./answer";
+import { periodFor } from "./periods";
 import { concerns, idOf } from "./series";
-import type { Alert, Curve, Limit, Overlay, Range, Series, Source } from "./series";
+import type { Alert, Curve, Limit, Overlay, Period, Range, Series, Source } from "./series";
 import { aligned, HOUR, MINUTE } from "./time";
 import { isMoving, resolveRange, type View } from "./view";
 
@@ -33,6 +36,8 @@ export interface Data extends Plotted {
 
 /** Refreshes take at most a fifth of the time. */
 const REST_FACTOR = 4;
+/** Bars read every hour of their range, and change slowly. */
+const BARS_REST_FACTOR = 30;
 /** For so long after its start, the recorder may still be learning from the stored rows. */
 const RESTORING_S = 300;
 
@@ -67,6 +72,14 @@ export function rounded(range: Range, { axis }: Source, pixels: number): Range {
   return aligned(range, Math.min(axis.step(range, pixels), axis.title ? Infinity : HOUR));
 }
 
+/** Options that apply only to readings, such as a y range for them, turn automatic bars off. */
+function barsFor(series: Series, unit: string, view: View, range: Range): Period | undefined {
+  if (series.per) return series.per === "reading" ? undefined : series.per;
+  const { field, stream } = series;
+  const charts = view.split ? [labelOf(series), `${stream}:${labelOf(series)}`] : view.units ? [unit] : [field, `${field}.${unit || stream}`];
+  return view.draw || view.estimates || view.forecast || charts.some((name) => view.scales.get(name)) ? undefined : periodFor(range);
+}
+
 /** Changes when the recorder stores rows, raises alerts, changes its rules or restarts. */
 export function recorderVersion(): string {
   const { status, alerts, rules } = connection.said ?? {};
@@ -89,7 +102,7 @@ export class Loader {
     this.#request = request;
     const key = $derived.by(() => {
       const [, { series, query, range, estimates, forecast, rows, draw }, pixels] = request();
-      return pixels > 0 && JSON.stringify([query ?? series, range, estimates, forecast, rows, draw, pixels]);
+      return pixels > 0 && JSON.stringify([query ?? series, range, estimates, forecast, rows, draw, pixels, zone.name]);
     });
     $effect(() => {
       if (key) untrack(() => this.reload());
@@ -125,7 +138,7 @@ export class Loader {
       const data = await this.#loadReadings(source, view, pixels, signal);
       signal.throwIfAborted();
       this.data = data;
-      rest = REST_FACTOR * (performance.now() - start);
+      rest = (data.traces.some(({ per }) => per) ? BARS_REST_FACTOR : REST_FACTOR) * (performance.now() - start);
       subject = "alerts";
       if (!data.sheets) {
         const alerts = await source.alerts(view.series, data.range, signal);
@@ -152,9 +165,13 @@ export class Loader {
     if (view.query !== undefined) return { source, ...(await loadAnswer(view.query, range, pixels, signal)) };
     range ??= rounded((await source.extent(view.series, signal)) ?? resolveRange("1h", source.axis)!, source, pixels);
     const step = source.axis.step(range, pixels);
-    const curves = await source.curves(view.series.map((series) => ({ ...series, range, step, draw: view.draw })), signal);
+    await source.naming?.load(view.series);
+    const wanted = view.series.map((series) => ({ ...series, range, step, draw: view.draw, bars: barsFor(series, source.unit(series), view, range) }));
+    const curves = await source.curves(wanted, signal);
     const traces = view.series.map((series, index) => {
       const old = this.data?.traces.find((trace) => idOf(trace.series) === idOf(series));
+      // Thresholds and predictions refer to the readings.
+      if (curves[index]!.per) return { series, unit: source.unit(series), ...curves[index]! };
       return {
         series,
         unit: source.unit(series),
@@ -171,6 +188,7 @@ export class Loader {
   async #loadOverlays(source: Source, view: View, range: Range, signal: AbortSignal) {
     for (const kind of ["estimates", "forecast"] as const) {
       for (const [index, series] of view[kind] ? view.series.entries() : []) {
+        if (this.data!.traces[index]!.per) continue;
         const loading =
           kind === "forecast"
             ? source.forecast?.(series, signal)

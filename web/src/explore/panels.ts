@@ -68,7 +68,8 @@ export function arrange({ traces, source, sheets }: Plotted, view: View) {
   const only = view.only.filter((entry) => entries.has(entry));
   const all = shown.map((trace, i): Line => ({ ...trace, ...looks[i]! }));
   const lines = all.filter(({ entry }) => only.length === 0 || only.includes(entry));
-  const familyOf = ({ series, unit, label, states }: Line) => (view.split ? label : states ? ":states" : view.units ? unit : series.field);
+  const familyOf = ({ series, unit, label, states, per }: Line) =>
+    (view.split ? label : states ? ":states" : view.units ? unit : series.field) + (per ? `/${per}` : "");
   // The field `value` names no quantity; its stream does.
   const scaleOf = ({ series, unit, states }: Line) => (states || view.units ? "" : unit || (series.field === "value" ? series.stream : ""));
   const panels = groupBy(lines, familyOf).flatMap(([family, related]) =>

@@ -1,9 +1,10 @@
-/* plot_marks.ts: draws steps, timelines of states and the thresholds of rules. */
+/* plot_marks.ts: draws steps, bars, timelines of states and the thresholds of rules. */
 import uPlot from "uplot";
 import { colourOf, cssColour, limitLabel, stateColours } from "./appearance";
 import { endOf, gapsOf, totalsOf, weightOf } from "./lines";
 import { limitsOf, type Line } from "./panels";
 import type { Scene } from "./plot";
+import type { Bucket } from "./series";
 
 export const FONT = "system-ui, sans-serif";
 /** Pixels of a timeline: its bar, and the name above it if the chart has several. */
@@ -39,6 +40,31 @@ function drawSteps(plot: uPlot, curve: Line, { step, y: [low, high] }: Scene): v
   ctx.stroke(line);
   ctx.globalAlpha *= 0.45;
   ctx.fill(extremes);
+}
+
+/** The times between which a series has its bar. Those of a chart stand side by side. */
+export function slotOf(bar: Bucket, line: Line, lines: Line[]): [from: number, to: number] {
+  const length = endOf(bar) - bar[0];
+  const at = (place: number) => bar[0] + length * (0.1 + (0.8 * place) / lines.length);
+  return [at(lines.indexOf(line)), at(lines.indexOf(line) + 1)];
+}
+
+/** An increase of 0 is a thin line, unlike a period without a bar. */
+function drawBars(plot: uPlot, line: Line, { lines, y: [low, high] }: Scene): void {
+  const { ctx } = plot;
+  const ratio = uPlot.pxRatio;
+  const y = (value: number) => Math.round(plot.valToPos(Math.min(Math.max(value, low), high), "y", true));
+  const opacity = ctx.globalAlpha;
+  ctx.fillStyle = colourOf(line.index);
+  for (const bar of line.buckets) {
+    const [left, right] = slotOf(bar, line, lines).map((time) => plot.valToPos(time, "x", true)) as [number, number];
+    const [width, height] = [Math.max(right - left - ratio, ratio), Math.max(y(0) - y(bar[3]), 2 * ratio)];
+    const { isPartial, isEstimate } = line.remarks!.get(bar[0]) ?? {};
+    ctx.globalAlpha = opacity * (isPartial || isEstimate ? 0.3 : 1);
+    ctx.fillRect(left, y(0) - height, width, height);
+    ctx.globalAlpha = opacity;
+    ctx.fillRect(left, y(0) - height, width, 2 * ratio);
+  }
 }
 
 /**
@@ -87,6 +113,7 @@ export function drawHeld(plot: uPlot, scene: Scene): void {
     const top = Math.round(bbox.top + (bbox.height * (i + 1)) / lines.length - BAR_HEIGHT * ratio);
     ctx.globalAlpha = opacityOf(line, scene);
     if (line.states) drawTimeline(plot, line, top, scene);
+    else if (line.per) drawBars(plot, line, scene);
     else if (line.isHeld) drawSteps(plot, line, scene);
     if (!line.states || lines.length === 1) return;
     ctx.fillStyle = cssColour("--ink2");

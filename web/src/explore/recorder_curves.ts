@@ -36,7 +36,7 @@ function splitForRollups({ from, to }: Range, step: number): Range[] {
 }
 
 /** By idOf. Devices of one stream and range share a statement. */
-async function loadBuckets(wanted: CurveRequest[], signal: AbortSignal): Promise<Map<string, Bucket[]>> {
+export async function loadBuckets(wanted: CurveRequest[], signal: AbortSignal): Promise<Map<string, Bucket[]>> {
   const parts = groupBy(wanted, ({ stream, range, step }) => `${range.from} ${range.to} ${step} ${stream}`).flatMap(([, own]) => {
     const { range, step } = own[0]!;
     const fields = unique(own.map(({ field }) => field));
@@ -51,7 +51,8 @@ async function loadBuckets(wanted: CurveRequest[], signal: AbortSignal): Promise
     for (const series of own) {
       const at = 1 + fields.indexOf(series.field) * AGGREGATES.length;
       const rows = devices.get(series.key)?.filter((row) => row[at] !== null) ?? [];
-      found.get(idOf(series))!.push(...rows.map((row) => [row[0], ...row.slice(at, at + AGGREGATES.length)] as Bucket));
+      const buckets = found.get(idOf(series))!;
+      for (const row of rows) buckets.push([row[0], ...row.slice(at, at + AGGREGATES.length)] as Bucket);
     }
   });
   return found;
@@ -110,8 +111,8 @@ function holdsByDefault(series: Series): boolean {
   return model ? isHeld(model) : display.of(series).isEntity;
 }
 
+/** Requires loadModels. */
 export async function loadCurves(wanted: CurveRequest[], signal: AbortSignal): Promise<Curve[]> {
-  await loadModels(wanted, signal);
   const holds = (one: CurveRequest) => one.isText || (one.draw ? one.draw === "steps" : holdsByDefault(one));
   const [held, sampled] = await Promise.all([loadHeld(wanted.filter(holds), signal), loadBuckets(wanted.filter((one) => !holds(one)), signal)]);
   return wanted.map((one) => {

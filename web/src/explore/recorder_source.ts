@@ -6,7 +6,8 @@ import { display, isAttribute } from "../display.svelte";
 import { keyOf, nameOf, tagsOf, unescaped } from "../naming";
 import { TIME_AXIS } from "./axis";
 import { identifier, query, request, selection, type Result } from "./influxql";
-import { loadAlerts, loadCurves, loadModels } from "./recorder_curves";
+import { loadBarsOrCurves } from "./recorder_counters";
+import { loadAlerts, loadModels } from "./recorder_curves";
 import { concerns, groupBy, unique, unitOf } from "./series";
 import type { Alert, CurveRequest, Download, Limit, Overlay, Prediction, Range, Series, Source } from "./series";
 import { DAY, HOUR, iso, LIMITS } from "./time";
@@ -70,7 +71,7 @@ async function list(signal: AbortSignal): Promise<Series[]> {
 async function curves(wanted: CurveRequest[], signal: AbortSignal) {
   const streams = unique(wanted.map(({ stream }) => stream));
   const types = await query<[string, string]>(streams.map((stream) => `SHOW FIELD KEYS FROM ${identifier(stream)}`), signal);
-  return loadCurves(wanted.map((one) => ({ ...one, isText: isText(one.field, types[streams.indexOf(one.stream)]?.[0]?.values ?? []) })), signal);
+  return loadBarsOrCurves(wanted.map((one) => ({ ...one, isText: isText(one.field, types[streams.indexOf(one.stream)]?.[0]?.values ?? []) })), signal);
 }
 
 function limits(series: Series): Limit[] {

@@ -3,6 +3,11 @@ import type { display } from "../display.svelte";
 import { nameOf } from "../naming";
 import type { Axis } from "./axis";
 
+export const PERS = ["hour", "day", "month", "reading"] as const;
+/** Bars of a counter's increase per period, or its readings. */
+export type Per = (typeof PERS)[number];
+export type Period = Exclude<Per, "reading">;
+
 /** One field of one device. */
 export interface Series {
   stream: string;
@@ -14,6 +19,8 @@ export interface Series {
   /** In a list: it only describes an entity of Home Assistant. */
   isAttribute?: boolean;
   hasRule?: boolean;
+  /** In a view: the user's choice. */
+  per?: Per | undefined;
 }
 
 /** Milliseconds since 1970; `to` is exclusive. */
@@ -40,6 +47,11 @@ export interface Curve {
   hasExpired?: boolean;
   /** The recorder does not know its behaviour, at least not yet. */
   lacksModel?: boolean;
+  isCounter?: boolean;
+  /** The buckets are bars: each holds the increase in one such period. */
+  per?: Period;
+  /** By the start of the bar. */
+  remarks?: Map<number, { text: string; isPartial: boolean; isEstimate: boolean }>;
 }
 
 export const DRAWINGS = ["lines", "steps"] as const;
@@ -50,6 +62,8 @@ export interface CurveRequest extends Series {
   range: Range;
   step: number;
   draw?: Drawing;
+  /** The period of its bars, if it is a counter or has `per`. */
+  bars?: Period | undefined;
 }
 
 /** The threshold of a rule. */
@@ -59,7 +73,7 @@ export interface Limit {
   value: number;
 }
 
-export type Naming = Pick<typeof display, "of">;
+export type Naming = Pick<typeof display, "of" | "load">;
 
 export interface Alert {
   kind: string;

@@ -1,11 +1,11 @@
 /*
  * view.ts: the state of Explore, as stored in the URL. Each `field` adds a series
- * of the preceding `stream`, and a `key` after it selects the device.
+ * of the preceding `stream`, and a `key` after it selects the device. `per` also applies to the preceding field.
  */
 import { parseSpan } from "../calendar";
 import { keyOf, prominence, tagsOf } from "../naming";
 import type { Axis } from "./axis";
-import { DRAWINGS, groupBy, idOf, unitOf, type Drawing, type Range, type Series } from "./series";
+import { DRAWINGS, groupBy, idOf, PERS, unitOf, type Drawing, type Range, type Series } from "./series";
 import { LIMITS, PRESETS } from "./time";
 import { parseScale, Y_EXPECTED } from "./y_range";
 
@@ -81,6 +81,11 @@ export function readView(text: string, catalog: Series[], axis: Axis): View {
     if (name === "field" && stream && value) named.push({ stream, field: value, key: "" });
     if (name === "key" && value && tagsOf(value).length === 0) reject("TAG=VALUE");
     if (name === "key" && named.length > 0) named.at(-1)!.key = keyOf(tagsOf(value));
+    if (name === "per") {
+      const per = PERS.find((one) => one === value);
+      if (per && named.length > 0) named.at(-1)!.per = per;
+      else reject(per ? "a field before it" : "hour, day, month or reading");
+    }
     if (name === "draw" && !draw) reject(DRAWINGS.join(" or "));
     if (OPTIONS.includes(name as Option) && !/^[01]$/.test(value)) reject("1 or 0");
     if (!name.startsWith("y.")) continue;
@@ -110,10 +115,11 @@ export function writeView(view: View): string {
   if (view.query !== undefined) query.set("q", view.query);
   // An empty stream distinguishes an empty selection from the default one.
   else if (view.series.length === 0) query.set("stream", "");
-  view.series.forEach(({ stream, field, key }, i) => {
+  view.series.forEach(({ stream, field, key, per }, i) => {
     if (stream !== view.series[i - 1]?.stream) query.append("stream", stream);
     query.append("field", field);
     if (key) query.append("key", key);
+    if (per) query.append("per", per);
   });
   if (typeof view.range !== "string") {
     query.set("from", view.range.from);

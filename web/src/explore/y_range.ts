@@ -49,12 +49,14 @@ export function yRange(traces: Trace[], { from, to }: Range, scale = "") {
   const [least, most] = extremes(kept);
   const reach = least < most ? LIMIT_REACH * (most - least) : Infinity;
   const limits = traces.flatMap((trace) => trace.limits ?? []).flatMap(({ value }) => (value < least - reach || value > most + reach ? [] : value));
-  const shown = kept.concat(predicted, limits, [min, max]).filter((value) => Number.isFinite(value) && value >= min && value <= max);
+  const hasBars = traces.some(({ per }) => per);
+  const shown = kept.concat(predicted, limits, [min, max], hasBars ? 0 : []).filter((value) => Number.isFinite(value) && value >= min && value <= max);
   const [low, high] = shown.length > 0 ? extremes(shown) : [0, 1];
   // Rounding errors in the means of a constant are not a range.
   const isFlat = high - low <= 1e-13 * Math.abs(high);
   const margin = isFlat ? Math.abs(high) / 20 || 1 : (high - low) / 20;
   const range: Interval = [min === low && !(isFlat && max === high) ? min : low - margin, max === high ? max : high + margin];
+  if (hasBars && low === 0) range[0] = 0;
   const [lowest, highest] = extremes(values);
   const clipped = [lowest < range[0] ? lowest : undefined, highest > range[1] ? highest : undefined];
   const places = Math.min(Math.max(Math.ceil(Math.log10(25 / (range[1] - range[0]))), 0), 12);
