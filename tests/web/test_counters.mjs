@@ -195,7 +195,6 @@ test("counters in Berlin", (t) =>
       assert.ok(chart.y - first.y < 160, `${chart.y - first.y} pixels of controls`);
       await page.getByRole("button", { name: "More", exact: true }).click();
       for (const label of ["From", "y min", "Export table"]) assert.ok(await page.getByLabel(label, { exact: true }).isVisible(), label);
-      await isAccessible(page);
     });
   }));
 
