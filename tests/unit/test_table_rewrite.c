@@ -53,6 +53,7 @@ static const struct text_row text_rows[] = {
     {"padded cells between commas", "1,   5,  7\n2,  55,  8\n3, 555,  9\n",
      NULL},
     {"lines that end in CR", "a,b\r1,2\r3,4", "a,b\n1,2\n3,4"},
+    {"CR, and a final LF", "a,b\r1,2\r3,4\n", "a,b\n1,2\n3,4\r"},
     {"spaces and CR", "1  2\r3  4\r5  6\r", "1|2\n3|4\n5|6\n"},
     {"objects", OBJECT("1", "\"x\"") OBJECT("2", "null") OBJECT("3", "[1,2]"),
      "\"a\"|\"b\"\n1|\"x\"\n2|null\n3|[1,2]\n"},

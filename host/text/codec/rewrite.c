@@ -781,8 +781,9 @@ static int detect_lines(struct qres_rewrite *rewrite,
     return result;
 }
 
-/* Lines end in CR, and LF is at most inside of a few cells. */
+/* Lines end in CR, and LF is at most inside of a few cells, or at the end. */
 static bool ends_in_cr(struct qres_cell text) {
+    size_t lf = qres_lines_count(text.text, text.size);
     size_t cr = 0;
 
     for (size_t at = 0; at < text.size;) {
@@ -794,7 +795,10 @@ static bool ends_in_cr(struct qres_cell text) {
         at = (size_t)(found - text.text) + 1;
         cr += qres_cell_byte(text, at) != '\n';
     }
-    return cr != 0 && cr > 16 * (size_t)qres_lines_count(text.text, text.size);
+    /* In one line, a CR may also belong to a quoted cell, or to CR CR LF. */
+    return cr > 16 * lf ||
+           (cr > 1 && lf == 1 && text.text[text.size - 1] == '\n' &&
+            memchr(text.text, '"', text.size) == NULL);
 }
 
 int qres_rewrite_detect(struct qres_rewrite *rewrite,
