@@ -818,6 +818,24 @@ def a_row_may_not_contradict_the_calendar(root):
     assert "may have them too" in merge(root, "d b.csv --update")["said"]
 
 
+def a_stored_column_with_other_values_is_not_the_key(root):
+    store(root, "d/site=n/a", "site," + HEAD + rows([3], "North,{t},1\n"))
+    (root / "b.csv").write_text("site," + HEAD + rows([3], "North,{t},2\n"))
+    refused(root, "merge d b.csv --update", 4, "gives no partition")
+    assert merge(root, "d/site=n b.csv --update")["deleted_rows"] == 1
+    store(root, "e/date=2025-06-01/a", "date,v\n" + rows([0, 1]))
+    (root / "b.csv").write_text("date,v\n" + rows([25]))
+    merge(root, "e b.csv --update")
+    assert text(root, "e/date=2025-06-02/part-0") == "date,v\n" + rows([25])
+
+
+def a_deletion_from_another_table_is_reported(root):
+    store(root, "d/a", HEAD + rows(range(9)))
+    store(root, "d/stations", "installed,height\n" + rows([1, 2]))
+    said = merge(root, f"-q d --delete --to {stamp(5)}")["said"]
+    assert 'stations.qres: warning: removed rows by "installed"' in said, said
+
+
 def parts_of_a_directory_do_not_receive_each_other(root):
     store_plant(root)
     for options in (f"--delete --to {stamp(6)}", "--unique", "--update"):
@@ -929,6 +947,8 @@ CASES = (
     a_directory_changes_only_the_affected_files,
     calendar_keys_are_checked_against_the_rows,
     a_row_may_not_contradict_the_calendar,
+    a_stored_column_with_other_values_is_not_the_key,
+    a_deletion_from_another_table_is_reported,
     parts_of_a_directory_do_not_receive_each_other,
     files_of_two_sensors_are_not_made_unique_silently,
     a_new_row_among_parallel_files_is_reported,

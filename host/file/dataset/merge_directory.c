@@ -141,6 +141,9 @@ static int survey_file(struct directory_merge *task, size_t index) {
     if (routed->row_count != 0 && !file->is_foreign) {
         task->model = index;
     }
+    if (merge->request.path_count > 1) {
+        routes_find_shadowed_keys(&task->routes, index, file);
+    }
     result = routed->row_count != 0 ? survey_times(task, index, file, &groups)
                                     : QRES_OK;
     ARRAY_FREE(&groups);
@@ -480,6 +483,22 @@ static int note_parallel_files(struct directory_merge *task,
     return QRES_OK;
 }
 
+/* The report names one timestamp column, but a list of stations has its own. */
+static int note_other_time(struct directory_merge *task,
+                           const struct merge_job *part, const char *path) {
+    return part->result.deleted_rows == 0 ||
+                   strcasecmp(part->deletion.time_name,
+                              task->routes.time_name) == 0
+               ? QRES_OK
+               : add_file_notice(
+                     task, path,
+                     STATE_PATH(
+                         DATASET_WARNING
+                         "removed rows by \"%s\", not \"%s\"; if this is "
+                         "another table, undo the merge and move it",
+                         part->deletion.time_name, task->routes.time_name));
+}
+
 static int stage_part(struct directory_merge *task, size_t index,
                       struct merge_job *part) {
     const struct routed_file *file = &task->routes.files.items[index];
@@ -503,6 +522,7 @@ static int stage_part(struct directory_merge *task, size_t index,
     }
     merge->result.changed_files++;
     RETURN_IF_ERROR(note_other_copies(task, file->member.path));
+    RETURN_IF_ERROR(note_other_time(task, part, file->member.path));
     RETURN_IF_ERROR(part->result.row_count > file->row_count
                         ? note_parallel_files(task, file)
                         : QRES_OK);

@@ -139,6 +139,51 @@ static int check_exactness(struct routes *routes, size_t key) {
     return is_added ? QRES_OK : QRES_E_MEMORY;
 }
 
+static bool differs_from_key(const struct qres_file *file, uint32_t field,
+                             struct qres_cell value) {
+    char texts[2][MERGE_KEY_SIZE];
+    struct fault ignored = {0}; /* the merge of the file reports damage */
+    struct key_cursor cursor;
+    bool differs = false;
+
+    value = merge_normalize_key(value, texts[0]);
+    if (key_cursor_open(&cursor, file, &(struct u32_array){&field, 1, 1},
+                        &ignored) == QRES_OK &&
+        files_rows_next(cursor.rows) == QRES_OK) {
+        for (; !differs && cursor.row < cursor.rows->batch.row_count;
+             cursor.row++) {
+            const struct qres_cell cell = key_cursor_cell(&cursor, 0);
+
+            differs =
+                cell.size != 0 && !qres_meaning_is_null_marker(cell) &&
+                !qres_cell_same(merge_normalize_key(cell, texts[1]), value);
+        }
+    }
+    qres_rows_close(cursor.rows);
+    return differs;
+}
+
+void routes_find_shadowed_keys(struct routes *routes, size_t index,
+                               const struct qres_file *file) {
+    const struct qres_dataset *dataset = routes->dataset;
+    const char *path =
+        routes->files.items[index].member.path + strlen(routes->merge->root);
+    struct key_reader reader;
+
+    for (size_t i = 0; i < dataset->path_columns.count && i < KEY_COUNT_MAX;
+         i++) {
+        const char *name =
+            dataset->info.fields[dataset->path_columns.items[i].field].name;
+        const char *value = merge_path_value(path, name, &reader);
+        uint32_t field = merge_find_key_field(file, name);
+
+        if (value != NULL && field != COLUMN_NONE &&
+            differs_from_key(file, field, qres_cell_of(value))) {
+            routes->shadowed_keys |= 1u << i;
+        }
+    }
+}
+
 static int list_partition_keys(struct routes *routes) {
     const struct qres_dataset *dataset = routes->dataset;
 
@@ -527,18 +572,25 @@ static int find_key_sources(struct input_router *router,
 
     for (size_t i = 0; i < routes->keys.count; i++) {
         const struct partition_key *key = &routes->keys.items[i];
-        uint32_t field = merge_find_key_field(file, key->name);
+        bool is_shadowed = (routes->shadowed_keys >> i & 1u) != 0;
+        uint32_t field =
+            is_shadowed ? COLUMN_NONE : merge_find_key_field(file, key->name);
         const char *value = merge_path_value(router->path, key->name, &reader);
 
         router->columns[i] =
             field != COLUMN_NONE ? (uint32_t)fields->count : COLUMN_NONE;
         router->is_derived[i] = field == COLUMN_NONE && value == NULL;
         if (router->is_derived[i] && key->format == NULL) {
-            return fault_set(&routes->merge->fault, QRES_E_DATA,
-                             "lacks the column \"%.60s\", which says in which "
-                             "partition a row belongs; add it, or merge into "
-                             "the directory of one partition",
-                             key->name);
+            return fault_set(
+                &routes->merge->fault, QRES_E_DATA,
+                is_shadowed
+                    ? "its column \"%.60s\" gives no partition, because the "
+                      "stored values differ from the directory names; merge "
+                      "into the directory of one partition"
+                    : "lacks the column \"%.60s\", which says in which "
+                      "partition a row belongs; add it, or merge into "
+                      "the directory of one partition",
+                key->name);
         }
         RETURN_IF_ERROR(keep_value(routes,
                                    qres_cell_of(value != NULL ? value : ""),

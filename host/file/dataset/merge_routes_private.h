@@ -55,6 +55,7 @@ struct routes {
     struct output scratch;             /* of the pieces */
     uint64_t timed_rows;               /* new ones with a timestamp */
     bool has_overlaps;                 /* a new row is within several files */
+    uint32_t shadowed_keys; /* bit i: a stored column of that name differs */
     /* As the stored files have them: */
     char time_name[128];
     char
@@ -62,6 +63,9 @@ struct routes {
     uint8_t date_order;
 };
 
+/* Compares the path of a stored file with its first rows: `shadowed_keys`. */
+void routes_find_shadowed_keys(struct routes *routes, size_t index,
+                               const struct qres_file *file);
 /* Finds the partitions and series of the stored files, which have a `span`. */
 int routes_group_files(struct routes *routes);
 /* Divides one table of new rows into pieces. */
