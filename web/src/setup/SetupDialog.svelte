@@ -26,6 +26,7 @@
   const stored = $derived(settings?.devices.find(({ stream, key }) => stream === device?.stream && key === device.key));
   let name = $derived(stored?.name ?? "");
   let group = $derived(stored?.group ?? "");
+  const hasUnsavedName = $derived(name.trim() !== (stored?.name ?? "") || group.trim() !== (stored?.group ?? ""));
   const groups = $derived([...new Set(settings?.devices.map((one) => one.group))].filter(Boolean).sort(compare));
   const rules = $derived(settings?.rules.filter((rule) => showsAll || series.length === 0 || isRelated(rule)) ?? []);
   const canChange = $derived(settings?.is_read_only === false);
@@ -84,6 +85,12 @@
     if (await change("devices", form, "The name and group are saved.")) display.expire();
   }
 
+  /** A typed name is saved first, because the rule's name is made from it. */
+  async function addRule(event: Event): Promise<void> {
+    if (hasUnsavedName) await saveName(event);
+    if (!hasUnsavedName) await showForm({});
+  }
+
   $effect(() => dialog?.showModal());
   void load();
 </script>
@@ -123,20 +130,25 @@
         {#if settings}<p>{series.length > 0 ? "No rule checks these readings." : "There are no rules. Add one from a device in Overview, or from a chart."}</p>{/if}
       {/each}
       <p class="line" role="status">
-        {notice}
+        {hasUnsavedName ? "The name and group are not saved yet." : notice}
         {#if removed}<button type="button" class="framed" onclick={() => saveRule(removed!.name, removed!.expression)}>Undo</button>{/if}
       </p>
       {#if error}<p role="alert">{error}</p>{/if}
       <div class="actions">
         {#if settings && rules.length < settings.rules.length}<button type="button" class="quiet" onclick={() => (showsAll = true)}>Show all rules</button>{/if}
         <button type="button" onclick={() => dialog?.close()}>Close</button>
-        <button type="button" class="framed" disabled={!canChange} onclick={() => showForm({})}>Add rule</button>
+        <button type="button" class="framed" disabled={!canChange} onclick={addRule}>Add rule</button>
       </div>
     </form>
   {/if}
 </dialog>
 
 <style>
+  /* A centred dialog would move its fields whenever the preview changes. */
+  .setup {
+    margin-top: min(8vh, 4vw);
+    max-height: 90dvh;
+  }
   .setup :global {
     label {
       display: grid;
