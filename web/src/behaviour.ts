@@ -15,6 +15,8 @@ export interface Behaviour {
   is_overdue: boolean;
   /** Its entity has moved to the stream of another unit. */
   is_ended: boolean;
+  /** By a setting. */
+  is_kind_set: boolean;
 }
 
 interface Answer {

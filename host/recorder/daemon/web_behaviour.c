@@ -49,6 +49,7 @@ static void write_behaviour(const struct behaviour_table *table,
                                                        : "on_change");
     }
     json_text(json, "kind", kinds[found.kind]);
+    json_bool(json, "is_kind_set", entry->overrides.has_kind);
     json_bool(json, "can_idle", found.can_idle);
     json_count_or_null(json, "interval_ms", found.interval_s != 0,
                        (uint64_t)found.interval_s * 1000);

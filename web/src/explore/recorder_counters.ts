@@ -18,7 +18,8 @@ const REFINED_MAX = 800;
 /** Home Assistant's classes identify a counter that is new, or resets too often for the recorder to learn it. */
 function isCounter(series: CurveRequest): boolean {
   const { isEntity, deviceClass } = display.of(series);
-  return behaviourOf(series)?.kind === "counter" || (isEntity && /^(value|state)$/.test(series.field) && /^(energy|gas|water)$/.test(deviceClass));
+  const model = behaviourOf(series);
+  return model?.kind === "counter" || (isEntity && !model?.is_kind_set && /^(value|state)$/.test(series.field) && /^(energy|gas|water)$/.test(deviceClass));
 }
 
 /** In the order of `wanted`. */
