@@ -4,6 +4,7 @@
   import { address } from "../address.svelte";
   import { frame } from "../frame.svelte";
   import { pins } from "../pins/pins.svelte";
+  import SetupButton from "../setup/SetupButton.svelte";
   import Alerts from "./Alerts.svelte";
   import { followsRange, type Sheet } from "./answer";
   import Charts from "./Charts.svelte";
@@ -121,6 +122,8 @@
     {@const scales = new Map([[panel.family, scaleIn(view, panel)]])}
     {@const series = panel.lines.map((line) => line.series)}
     <PerControl lines={panel.lines} {view} {onchange} />
+    {@const device = series.every(({ stream, key }) => stream === series[0]!.stream && key === series[0]!.key) ? series[0] : undefined}
+    <SetupButton {series} {device} title={panel.title} />
     <PinButton view={{ ...view, series, scales, only: [] }} title={panel.title} />
   {/if}
 {/snippet}

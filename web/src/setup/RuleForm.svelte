@@ -1,6 +1,7 @@
 <!-- RuleForm.svelte: adds or changes one rule of the dashboard. -->
 <script lang="ts">
   import { untrack } from "svelte";
+  import { behaviourOf } from "../behaviour";
   import { display, withUnit } from "../display.svelte";
   import { exact } from "../words";
   import { compose, decompose, LENGTH_UNITS, NO_DATA, OPERATORS, selectorOf, statesOf, suggestName } from "./rule_draft";
@@ -106,6 +107,9 @@
     </div>
     {#if typeof choice?.one.value === "number" && states.length === 0}
       <small>The latest reading is {withUnit(exact(Number(choice.one.value.toPrecision(7))), unit)}.</small>
+    {/if}
+    {#if choice && draft.operator !== NO_DATA && behaviourOf(choice.one)?.kind === "counter"}
+      <small>This is a counter. A rule checks its total, not its increase per day.</small>
     {/if}
     {#if targetNames.length > 1}
       <div class="line" role="group" aria-label="Notify">
