@@ -1,1 +1,0 @@
-import{Vn as e}from"./index-D1AZqc2h.js";e();

@@ -1,0 +1,1 @@
+import{Jn as e}from"./index-DCC9rjPC.js";e();
