@@ -77,13 +77,31 @@ def flower_client_is_averaged(trial: Trial) -> None:
     assert output.count("{'mean': 30.0}") == 4, output
 
 
+def shell_loop_reports_a_failed_program(trial: Trial) -> None:
+    import numpy as np
+
+    loop = re.findall(r"(?s)```sh\n(.*?)```", read_section("Use another language"))[0]
+    for member in "01":
+        (directory := trial.directory / member).mkdir()
+        np.savez(directory / "initial.npz", w=np.zeros(3))
+        np.savez(directory / "result.npz", w=np.ones(3))
+        (directory / "train").write_text('#!/bin/sh\nmv result.npz "$2"\n')  # once
+        (directory / "train").chmod(0o755)
+    trial.call("qres", "swarm", "create", "t", "--members=2", "--model=0/initial.npz")
+    done = trial.call("qres", "swarm", "run", "t", "--", "sh", "-c",
+                      f"cd $QRES_MEMBER\n{loop}")
+    assert done.returncode == 1, done.stderr
+    assert (np.load(trial.directory / "t/model.npz")["w"] == 1).all()
+
+
 def pytorch_network_learns(trial: Trial) -> None:
     follow(trial, read_section("Use PyTorch"), find_python("torch"))
     losses = [model["loss"] for model in list_models(trial, "net")]
     assert len(losses) == 20 and min(losses[10:]) < losses[0] / 2, losses
 
 
-CASES = (first_model_is_trained_and_exported, flower_client_is_averaged)
+CASES = (first_model_is_trained_and_exported, flower_client_is_averaged,
+         shell_loop_reports_a_failed_program)
 
 if __name__ == "__main__":
     cases = (*CASES, pytorch_network_learns) if NAMES else CASES
