@@ -157,8 +157,8 @@ static void apply_budget(struct node_host *host) {
 
 static const char dominant_warning[] =
     "another member of this node's group can nearly read its changes, because "
-    "this node has far more examples than the rest; omit `examples` on all "
-    "members of a new swarm, or create it with a larger --group";
+    "this node has far more examples than the rest; report the same number of "
+    "examples on all members of a new swarm, or give it a larger --group";
 static const char drift_warning[] =
     "`examples` differs by more than a quarter from this node's first value, "
     "which remains its weight within its group, because sums with changing "
