@@ -384,8 +384,13 @@ def only_lasting_forwarding_failures_reach_people(node):
     assert active(server, "forward-failed")
     server.stop()
     assert not hook.posts
-    server = start(node, *words, speed=300)
+    rule = "--rule", "hot: x:t > 1"
+    server = start(node, *words, *rule, speed=300)
     expect(hook.wait(1)["title"], "Forwarding has failed")
+    with type(node)(node.folder) as locked_out:  # it must end no alert
+        locked_out.start("--stdin", "x", *words, *rule, QRES_CLOCK=clock(NOON, 1))
+        expect(locked_out.process.finish(), 3)
+        assert "no longer in the settings" not in locked_out.log, locked_out.log
     server.stop()
     expect(sum(str(port) in line for line in events(node)), 2)  # one in each run
     (node.folder / "central").mkdir()

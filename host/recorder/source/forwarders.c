@@ -274,6 +274,7 @@ bool forwarders_open(struct forwarders *set, const struct settings *settings) {
     struct fault fault = {0};
 
     if (forward->count == 0) {
+        set->is_open = true;
         return true;
     }
     if (forward->site != NULL) {
@@ -288,6 +289,7 @@ bool forwarders_open(struct forwarders *set, const struct settings *settings) {
         return false;
     }
     set->count = forward->count;
+    set->is_open = true;
     for (size_t i = 0; i < set->count; i++) {
         set->list[i] =
             (struct forwarder){.set = set,
@@ -342,7 +344,7 @@ bool forwarders_own_alert(const struct forwarders *set,
             return true;
         }
     }
-    return false;
+    return !set->is_open;
 }
 
 void forwarders_close(struct forwarders *set) {

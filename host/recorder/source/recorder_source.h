@@ -588,6 +588,7 @@ struct forwarders {
     struct forwarder *list;       /* [count] */
     size_t count;
     enum forward_command command;
+    bool is_open;
 };
 
 /* Whether the targets' files can be used, before a start or a reload. */
@@ -600,7 +601,7 @@ bool forwarders_check(const struct settings *settings,
 bool forwarders_open(struct forwarders *set, const struct settings *settings);
 /* At least once a second. Returns whether no process is running. */
 bool forwarders_tick(struct forwarders *set, enum forward_command command);
-/* Whether it is the alert of one of the targets. */
+/* Whether it is the alert of a target, or may be one after a failed start. */
 bool forwarders_own_alert(const struct forwarders *set,
                           const struct alert_key *key);
 /* After the event loop has ended. Logs what remains to be sent. */
