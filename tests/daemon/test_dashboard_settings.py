@@ -140,6 +140,58 @@ def only_the_configuration_allows_the_program(site):
     assert "firing page" in log.read_text().splitlines()
 
 
+def the_program_gets_nothing_of_a_rule_that_is_gone(site):
+    down, log = Web(503), site.folder / "events"
+    words = *PROGRAM, "--notify", "alerts"
+    restart(site, [], *down.options, *words)
+    for name, expression in ("page", "m:v > 5"), ("lost", "m:v > 6"), ("typo", "m:w > 5"):
+        save(site, name, expression)
+    report(site, 9)
+    site.wait(70 * MINUTE, 10 * MINUTE)
+    assert any("typo" in each for each in problems(site))
+    assert ask(site, "rules/remove", name="page").status == 204
+    site.stop()
+    site.started.clear()
+    # As after a crash between saving and applying; `down` leaves its queue too.
+    (site.state / "dashboard/settings").unlink()
+    hook = Web()
+    restart(site, [], *hook.options, *words)
+    site.wait(MINUTE)
+    assert ("recovered", "lost") in events(hook), site.log
+    # Only the report of the failing target is the configuration's.
+    assert sorted(log.read_text().split()) == ["protected", "unprotected"], site.log
+
+
+def a_removal_ends_no_alert_of_the_configuration(site):
+    log = site.folder / "events"
+    restart(site, ["file: m:v > 50 during 13:00-23:00"], *PROGRAM,
+            "--notify", "alerts", "--series", "m:v hold=10m")
+    save(site, "page", "m:v > 60")
+    report(site, 9)
+    site.wait(90 * MINUTE, 10 * MINUTE)
+    assert ask(site, "rules/remove", name="page").status == 204
+    report(site, 9)
+    assert [x for x in log.read_text().splitlines() if " " in x.strip()] == [
+        "missing file", "healthy file"], log.read_text()
+
+
+def the_rules_pass_to_a_successor_but_lock_no_owner_out(site):
+    hook, other = Web(), ("--post", "t")
+    restart(site, ["file: m:v > 50"], *hook.options)
+    save(site, "warm", "m:v* > 5")
+    report(site, 9)
+    restart(site, [], *other)
+    assert "rules from the dashboard" not in site.log
+    assert "does not run" in problems(site)[0]
+    # Saving takes them over, with the series that fires.
+    save(site, "warm", "m:v* > 5", replaces="warm")
+    site.write('m,d=a v2="unknown"')
+    assert problems(site) == [] and ask(site, "alerts").json()["rules"][0]["firing"] == 1
+    restart(site, ["file: m:v > 50"], *hook.options)
+    report(site, 1)
+    assert [x for x in events(hook) if x[1]] == [("firing", "warm"), ("recovered", "warm")]
+
+
 def the_configuration_wins_and_the_owner_is_told(site):
     owner, service = Web(), Web()
     restart(site, ["file: m:v > 50"], *named(owner=owner, service=service),
@@ -273,6 +325,9 @@ CASES = [
     a_change_leaves_the_other_rules_alone,
     the_last_rule_can_be_removed_and_added_again,
     only_the_configuration_allows_the_program,
+    the_program_gets_nothing_of_a_rule_that_is_gone,
+    a_removal_ends_no_alert_of_the_configuration,
+    the_rules_pass_to_a_successor_but_lock_no_owner_out,
     the_configuration_wins_and_the_owner_is_told,
     changes_require_the_full_token,
     damage_is_reported_and_never_overwritten,

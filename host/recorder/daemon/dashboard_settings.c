@@ -17,7 +17,7 @@
 #define CAUSE "dashboard"
 #define OTHER_RECORDER                                                         \
     "another recorder runs the rules of this state directory; combine them, "  \
-    "or use separate directories"
+    "or use separate directories. If it has ended, save a rule again"
 #define RULE_TEXT_SIZE (2 * RULE_NAME_MAX + DASHBOARD_TEXT_MAX + 8)
 
 /* ---- rules -------------------------------------------------------------- */
@@ -184,9 +184,37 @@ static size_t count_rules(const struct dashboard_file *file) {
     return count;
 }
 
-void dashboard_settings_open(struct dashboard_settings *dashboard) {
+/*
+ * Changed options give a recorder another identity, so the rules may pass to
+ * one that did not save them. Its lock must not keep configured rules out.
+ */
+static void claim_rules(struct dashboard_settings *dashboard) {
     const struct settings *settings = dashboard->settings;
-    const struct dashboard_record *owner;
+    const char *state = dashboard->state;
+    const struct dashboard_record *owner = dashboard_file_find(
+        &dashboard->file, &(struct dashboard_record){.kind = DASHBOARD_OWNER});
+    bool is_named = owner != NULL && settings_is_same_recorder(
+                                         strtoull(owner->values[0], NULL, 16),
+                                         settings_identify(settings));
+    bool is_candidate =
+        settings->http != NULL &&
+        (settings->count != 0 || settings_accept_measurements(settings));
+
+    if (count_rules(&dashboard->file) == 0) {
+        dashboard->runs_rules = dashboard->is_owner = true;
+        return;
+    }
+    dashboard->runs_rules =
+        (is_named || (is_candidate &&
+                      (settings->rules != NULL ||
+                       !rule_set_has_other_configuration(settings, state)))) &&
+        rule_set_can_lock(dashboard->rules, state);
+    dashboard->is_owner =
+        dashboard->runs_rules || is_named ||
+        (is_candidate && !row_delivery_has_other_recorder(state));
+}
+
+void dashboard_settings_open(struct dashboard_settings *dashboard) {
     size_t count;
 
     dashboard->hook->names.dashboard = &dashboard->file;
@@ -194,22 +222,12 @@ void dashboard_settings_open(struct dashboard_settings *dashboard) {
                             &dashboard->fault) != QRES_OK) {
         dashboard_file_free(&dashboard->file);
     }
-    owner = dashboard_file_find(
-        &dashboard->file, &(struct dashboard_record){.kind = DASHBOARD_OWNER});
-    dashboard->is_owner =
-        (owner != NULL &&
-         settings_is_same_recorder(strtoull(owner->values[0], NULL, 16),
-                                   settings_identify(settings))) ||
-        (settings->http != NULL &&
-         !row_delivery_has_other_recorder(dashboard->state));
+    claim_rules(dashboard);
     count = count_rules(&dashboard->file);
-    dashboard->runs_rules =
-        count != 0 && dashboard->is_owner &&
-        rule_set_can_lock(dashboard->rules, dashboard->state);
-    if (dashboard->runs_rules) {
+    if (count != 0 && dashboard->runs_rules) {
         apply_listed_rules(dashboard, false);
         news("rules from the dashboard: %zu", count);
-    } else if (count != 0 && !dashboard->is_owner) {
+    } else if (!dashboard->is_owner) {
         news("warning: this recorder does not run the dashboard's rules, which "
              "were saved by one with other settings");
     }
@@ -219,6 +237,13 @@ void dashboard_settings_report(struct dashboard_settings *dashboard) {
     const struct dashboard_file *file = &dashboard->file;
     char problem[REASON_SIZE];
 
+    /* An import would leave an alert that no later run ends. */
+    if (dashboard->fault.result != QRES_OK &&
+        dashboard->settings->http == NULL &&
+        dashboard->notifier->target_count == 0) {
+        news("warning: %s", dashboard->fault.reason);
+        return;
+    }
     if (dashboard->fault.result != QRES_OK) {
         unprotected_raise(dashboard->hook, CAUSE,
                           "The dashboard's rules are not running", "%s",
@@ -268,10 +293,9 @@ int dashboard_settings_change(struct dashboard_settings *dashboard,
     }
     dashboard_file_free(&dashboard->file);
     dashboard->file = changed;
-    /* A restored file may have rules, although only a name has changed. */
-    if (is_rule ||
-        (dashboard->is_owner && dashboard->fault.result != QRES_OK)) {
-        dashboard->is_owner = dashboard->runs_rules = true;
+    /* A replaced file may have other rules, even if only a name has changed. */
+    claim_rules(dashboard);
+    if (dashboard->runs_rules) {
         remove_unlisted_rules(dashboard);
         apply_listed_rules(dashboard, true);
         notifier_reroute(dashboard->notifier);

@@ -9,6 +9,7 @@
 
 #include "rule_report.h"
 #include "settings.h"
+#include "state_paths.h"
 #include "target_names.h"
 
 const struct rule_setting *
@@ -29,6 +30,8 @@ void notify_route_describe(const struct notify_queue *queue,
         notify_route_find_rule(queue, report->rule);
 
     notification->rule = report->rule;
+    notification->is_from_dashboard =
+        report->was_from_dashboard || (rule != NULL && rule->is_from_dashboard);
     if (report->targets != NULL) {
         notification->to = report->targets;
         notification->priority = report->priority;
@@ -45,22 +48,28 @@ bool notification_reports_target(const struct notification *notification) {
                    strlen(NOTIFY_REPORT_PREFIX)) == 0;
 }
 
-/* Whether its rule, or the one that it reports on, must not run the program. */
-static bool skips_program(const struct notify_queue *queue,
-                          const struct notification *notification) {
-    const char *name = notification->rule;
+/*
+ * For an event without a rule report. An end follows its start, because the
+ * rule may be gone. Without a start, the program has nothing to end.
+ */
+static bool reports_dashboard(const struct notify_queue *queue,
+                              const struct notification *own,
+                              const struct notify_entry *start) {
+    const char *name = own->series + strcspn(own->series, ":");
     const struct rule_setting *rule;
-    char reported[RULE_NAME_MAX + 1];
 
-    if (strstr(notification->kind, "protected") != NULL &&
-        strncmp(notification->series, "rule:", strlen("rule:")) == 0) {
-        name = notification->series + strlen("rule:");
-        (void)snprintf(reported, sizeof reported, "%.*s",
-                       (int)strcspn(name, ":"), name);
-        name = reported;
+    if (strstr(own->kind, "protected") == NULL) {
+        return false;
     }
-    rule = notify_route_find_rule(queue, name);
-    return rule != NULL && rule->skips_program;
+    if (strncmp(own->series, "rule:", strlen("rule:")) != 0) {
+        return strcmp(own->series, "dashboard") == 0;
+    }
+    if (own->is_end) {
+        return start == NULL || start->notification.is_from_dashboard;
+    }
+    rule = notify_route_find_rule(
+        queue, STATE_PATH("%.*s", (int)strcspn(name + 1, ":"), name + 1));
+    return rule != NULL && rule->is_from_dashboard;
 }
 
 unsigned notify_route_select(const struct notify_queue *queue,
@@ -69,6 +78,9 @@ unsigned notify_route_select(const struct notify_queue *queue,
         queue->settings != NULL ? queue->settings->notify_to : NULL;
     unsigned targets = notify_queue_route(queue, notification->class);
     bool is_report = notification_reports_target(notification);
+    bool skips_program =
+        notification->is_from_dashboard &&
+        (queue->settings == NULL || !queue->settings->dashboard_exec);
     unsigned omitted = 0;
     bool reaches_someone = false;
 
@@ -76,7 +88,7 @@ unsigned notify_route_select(const struct notify_queue *queue,
         const struct notify_lane *lane = &queue->lanes[i];
 
         if ((is_report && strcmp(lane->report, notification->series) == 0) ||
-            (lane->is_program && skips_program(queue, notification))) {
+            (lane->is_program && skips_program)) {
             targets &= ~(1u << i);
             continue;
         }
@@ -98,7 +110,9 @@ void notify_route_entry(struct notify_queue *queue,
     const struct notify_entry *start = notify_queue_find(queue, model->subject);
     struct notification *own = &model->notification;
 
-    if (start != NULL && !start->notification.is_end) {
+    start = start != NULL && !start->notification.is_end ? start : NULL;
+    own->is_from_dashboard |= reports_dashboard(queue, own, start);
+    if (start != NULL) {
         model->audience = start->audience;
         if (own->rule != NULL &&
             notify_route_find_rule(queue, own->rule) == NULL) {

@@ -57,6 +57,7 @@ static bool append_rule(struct rule_set *set,
         set->rules.count = count;
         return false;
     }
+    rule_set_adopt_series(set, setting->name);
     return true;
 }
 

@@ -61,6 +61,9 @@ void rule_upgrade_events(struct hook *hook, const struct qres_buffer *text);
 bool rule_set_take_state(struct rule_set *set, const struct settings *settings,
                          struct hook *hook);
 
+/* Restores or ends the series that another recorder left under that rule. */
+void rule_set_adopt_series(struct rule_set *set, const char *name);
+
 /* When a rule, or the hidden rule of its second condition, began to apply. */
 static inline int64_t rule_start_s(const struct rule_set *set,
                                    const struct rule *rule) {

@@ -670,6 +670,25 @@ static unsigned count_shared_reports(const struct loss_survey *survey,
     return count;
 }
 
+/* A series has one such alert, which the removal of that rule would end. */
+static void take_over_report(const struct loss_survey *survey,
+                             struct rule_set *set,
+                             const struct rule_series *series) {
+    const struct alert_key key = rule_readings_key(set, series);
+
+    for (size_t i = 0; i < survey->reported.count; i++) {
+        struct rule_series *other =
+            &set->state.series.items[survey->reported.items[i]];
+        const struct alert_key own = rule_readings_key(set, other);
+
+        if (other->rule->setting->skips_program &&
+            alert_key_id(&own) == alert_key_id(&key)) {
+            other->loss = LOSS_UNREPORTED;
+            rule_state_touch(&set->state, other);
+        }
+    }
+}
+
 static void report_loss(struct loss_survey *survey, struct rule_set *set,
                         struct rule_series *series, int64_t now_s) {
     struct rule_subject subject = find_owner(set, series);
@@ -700,6 +719,7 @@ static void report_loss(struct loss_survey *survey, struct rule_set *set,
         !event_limit_take(&set->loss_quota, RECORDER_EVENTS_MAX, now_s)) {
         return;
     }
+    take_over_report(survey, set, series);
     series->loss = LOSS_REPORTED;
     series->lost_s = now_s;
     note_report_time(device, series);
@@ -746,10 +766,14 @@ void rule_readings_check(struct rule_set *set, int64_t now_s) {
         }
         survey_series(&survey, set, series);
     }
-    for (size_t i = 0; i < count; i++) {
-        if (all[i].rule != NULL && all[i].loss == LOSS_UNREPORTED &&
-            is_expected(set, &all[i], now_s)) {
-            report_loss(&survey, set, &all[i], now_s);
+    /* The configuration's rules go first, so that their reports cover. */
+    for (size_t i = 0; i < 2 * count; i++) {
+        struct rule_series *series = &all[i < count ? i : i - count];
+
+        if (series->loss == LOSS_UNREPORTED && series->rule != NULL &&
+            series->rule->setting->is_from_dashboard == (i >= count) &&
+            is_expected(set, series, now_s)) {
+            report_loss(&survey, set, series, now_s);
         }
     }
     name_table_free(&survey.names);

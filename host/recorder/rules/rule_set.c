@@ -105,6 +105,20 @@ static bool is_all_foreign(const struct rule_set *set, const char *path) {
     return is_foreign;
 }
 
+bool rule_set_has_other_configuration(const struct settings *settings,
+                                      const char *directory) {
+    struct rule_set set = {.owner = settings_identify(settings)};
+    bool is_found = false;
+
+    read_state(&set.state, STATE_PATH(RULE_STATE_PATH, directory));
+    for (size_t i = 0; i < set.state.series.count; i++) {
+        is_found |= !set.state.series.items[i].was_from_dashboard &&
+                    has_other_owner(&set, &set.state.series.items[i]);
+    }
+    rule_state_free(&set.state);
+    return is_found;
+}
+
 static void confirm_foreign_alerts(struct rule_set *set, bool is_confirmed) {
     for (size_t i = 0; i < set->state.series.count; i++) {
         const struct rule_series *series = &set->state.series.items[i];
@@ -160,6 +174,24 @@ static void restore_series(struct rule_set *set, struct rule_series *series) {
     series->is_foreign = is_foreign;
     if (!is_foreign) {
         rule_series_retire(set, series, "the rule was changed or removed");
+    }
+}
+
+void rule_set_adopt_series(struct rule_set *set, const char *name) {
+    bool is_found = false;
+
+    for (size_t i = 0; i < set->state.series.count; i++) {
+        struct rule_series *series = &set->state.series.items[i];
+
+        if (series->is_foreign &&
+            strcmp(rule_state_subject(&set->state, series).rule, name) == 0) {
+            series->is_foreign = false;
+            restore_series(set, series);
+            is_found = true;
+        }
+    }
+    if (is_found) {
+        rule_state_sweep(&set->state);
     }
 }
 
@@ -373,7 +405,7 @@ void rule_set_tick(struct rule_set *set, enum rule_input input) {
 
         if (rule->setting->is_no_data && !rule->has_placeholder &&
             !rule->has_unit_alert && rule_count_series(rule) == 0 &&
-            set->scan == NULL && !rule->is_new) {
+            rule->is_scanned) {
             add_placeholder(
                 set, rule,
                 rule->match == MATCH_VALUE ? now_s : rule_start_s(set, rule));

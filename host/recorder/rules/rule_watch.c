@@ -185,7 +185,7 @@ static void restore_alert(void *context, struct alert *alert) {
         if (strncmp(alert->text, quotation, strlen(quotation)) == 0) {
             if (strstr(alert->key.series, ":" RULE_UNIT_WORD) != NULL) {
                 rule->has_unit_alert = true;
-            } else if (label != NULL) {
+            } else if (label != NULL && rule->misfit == NULL) {
                 (void)choose_misfit(
                     rule, STATE_PATH("%.*s", (int)(label - stream), stream),
                     label + 1, alert->raised_s);
