@@ -101,6 +101,17 @@ def a_change_leaves_the_other_rules_alone(site):
     assert events(old)[3:] == [("recovered", "slow")] and len(new.accepted) == 2
 
 
+def a_state_awaits_its_class_through_a_change(site):
+    hook, entity = Web(), "ha,domain=sensor,entity_id=phone"
+    restart(site, ["low: ha:value{device_class=battery} < 20"], *hook.options)
+    save(site, "gone", "ha:value{device_class=battery} < 10")
+    site.write(f"{entity} value=6")
+    assert ask(site, "rules/remove", name="gone").status == 204
+    site.write(f'{entity} device_class_str="battery"')
+    site.wait(5, 1)
+    assert events(hook) == [("firing", "low")], site.log
+
+
 def the_last_rule_can_be_removed_and_added_again(site):
     hook = Web()
     restart(site, [], *hook.options)
@@ -323,6 +334,7 @@ def the_preview_reads_thirty_days_of_a_table(site):
 CASES = [
     a_rule_applies_at_once_and_survives_a_crash_and_a_restore,
     a_change_leaves_the_other_rules_alone,
+    a_state_awaits_its_class_through_a_change,
     the_last_rule_can_be_removed_and_added_again,
     only_the_configuration_allows_the_program,
     the_program_gets_nothing_of_a_rule_that_is_gone,

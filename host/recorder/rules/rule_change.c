@@ -126,7 +126,6 @@ bool rule_set_change(struct rule_set *set, const struct settings *settings,
     if (set->state.directory == NULL && !resume_set(set, settings, hook)) {
         return false;
     }
-    rule_class_release(set);
     rule_scan_stop(set);
     set->generation++;
     if (removed != NULL && added != NULL &&
@@ -139,6 +138,7 @@ bool rule_set_change(struct rule_set *set, const struct settings *settings,
         }
     }
     rule_bind_streams(set);
+    rule_class_prune(set);
     rule_watch_open(set, hook);
     hook->rules = set->rules.count != 0 ? set : NULL;
     set->scan_tick = set->ticks + SCAN_WAIT_TICKS;

@@ -4,6 +4,8 @@
  * Module: recorder/rules. Spec: spec/alerts.md 7.1. Statestream sends a state
  * before its class, and perhaps not again for days, so the last one is held.
  */
+#include <inttypes.h>
+
 #include "rule_gate_private.h"
 #include "settings.h"
 #include "value_math.h"
@@ -14,7 +16,7 @@
 
 enum held_status { HELD_UNSELECTED, HELD_WAITING, HELD_APPLIED };
 
-/* Its ID is BINDING, STREAM, FIELD and KEY, delimited by line feeds. */
+/* Its ID is FINGERPRINT, STREAM, FIELD and KEY, delimited by line feeds. */
 struct held_value {
     struct rule_row row; /* without its stream */
     struct rule_value value;
@@ -63,14 +65,25 @@ static struct qres_cell take_part(const char **rest) {
     return part;
 }
 
+/* Takes the first two parts of an ID. NULL if the rule has been removed. */
+static struct rule_binding *take_binding(struct rule_set *set,
+                                         const char **rest,
+                                         char stream[HELD_ID_SIZE]) {
+    uint64_t fingerprint =
+        strtoull((const char *)take_part(rest).text, NULL, 16);
+    const struct qres_cell name = take_part(rest);
+
+    (void)snprintf(stream, HELD_ID_SIZE, "%.*s", (int)name.size,
+                   (const char *)name.text);
+    return rule_find_binding(set, stream, fingerprint);
+}
+
 /* Applies the value if the rule now selects it for the first time. */
 static void release_value(struct rule_set *set, uint32_t number) {
     struct held_value *held = &set->held.items[number];
     const char *rest = (const char *)name_table_at(&set->held_ids, number).text;
-    struct rule_binding *binding =
-        &set->bindings
-             .items[strtoul((const char *)take_part(&rest).text, NULL, 10)];
-    const struct qres_cell stream = take_part(&rest);
+    char stream[HELD_ID_SIZE];
+    struct rule_binding *binding = take_binding(set, &rest, stream);
     const struct series_field field = {
         take_part(&rest), held->value.is_number
                               ? held->value.number
@@ -82,10 +95,10 @@ static void release_value(struct rule_set *set, uint32_t number) {
     struct rule_row row = held->row;
     struct qres_cell device_class;
 
-    row.stream =
-        STATE_PATH("%.*s", (int)stream.size, (const char *)stream.text);
+    row.stream = stream;
     device_class = display_names_class(set->names, row.stream, values.key);
-    if (!selects_class(binding->rule->setting, values.key, device_class)) {
+    if (binding == NULL ||
+        !selects_class(binding->rule->setting, values.key, device_class)) {
         held->status = HELD_UNSELECTED;
     } else if (held->status != HELD_APPLIED) {
         held->status = HELD_APPLIED;
@@ -93,14 +106,22 @@ static void release_value(struct rule_set *set, uint32_t number) {
     }
 }
 
-void rule_class_release(struct rule_set *set) {
+void rule_class_prune(struct rule_set *set) {
+    struct name_table kept = {0};
+
     for (uint32_t i = 0; i < set->held_ids.count; i++) {
-        if (set->held.items[i].status == HELD_WAITING) {
-            release_value(set, i);
+        const struct qres_cell id = name_table_at(&set->held_ids, i);
+        const char *rest = (const char *)id.text;
+        char stream[HELD_ID_SIZE];
+
+        if (take_binding(set, &rest, stream) != NULL &&
+            name_table_add(&kept, id) != NAME_NONE) {
+            set->held.items[kept.count - 1] = set->held.items[i];
         }
     }
     name_table_free(&set->held_ids);
-    ARRAY_FREE(&set->held);
+    set->held_ids = kept;
+    set->held.count = kept.count;
 }
 
 /* NAME_NONE if the row is no message of statestream with the rule's field. */
@@ -122,8 +143,8 @@ static uint32_t claim_value(struct rule_set *set,
         qres_cell_has(field, '\n') || !display_key_is_entity(values->key)) {
         return NAME_NONE;
     }
-    size = snprintf(id, sizeof id, "%u\n%s\n%.*s\n%.*s",
-                    (unsigned)(binding - set->bindings.items), row->stream,
+    size = snprintf(id, sizeof id, "%" PRIx64 "\n%s\n%.*s\n%.*s",
+                    binding->rule->setting->fingerprint, row->stream,
                     (int)field.size, (const char *)field.text,
                     (int)values->key.size, (const char *)values->key.text);
     number = name_table_find(&set->held_ids, qres_cell_of(id));

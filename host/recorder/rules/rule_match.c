@@ -251,6 +251,18 @@ static uint32_t find_bindings(struct rule_set *set, const char *stream,
                : 0;
 }
 
+struct rule_binding *rule_find_binding(struct rule_set *set, const char *stream,
+                                       uint64_t fingerprint) {
+    uint32_t end;
+
+    for (uint32_t i = find_bindings(set, stream, &end); i < end; i++) {
+        if (set->bindings.items[i].rule->setting->fingerprint == fingerprint) {
+            return &set->bindings.items[i];
+        }
+    }
+    return NULL;
+}
+
 void rule_bind_streams(struct rule_set *set) {
     struct name_table known = set->streams;
 

@@ -88,6 +88,9 @@ struct rule_series *rule_claim_series(struct rule_set *set, struct rule *rule,
                                       const char *stream, const char *label);
 /* Matches the known streams again, after the rules have changed. */
 void rule_bind_streams(struct rule_set *set);
+/* Of the rule with that fingerprint; or NULL. */
+struct rule_binding *rule_find_binding(struct rule_set *set, const char *stream,
+                                       uint64_t fingerprint);
 void rule_note_match(struct rule *rule, enum rule_match match);
 bool rule_names_stream(const struct rule_set *set, const struct rule *rule,
                        const char *stream);
@@ -117,8 +120,8 @@ void rule_class_put(struct rule_set *set, struct rule_binding *binding,
  */
 void rule_class_learn(struct rule_set *set, struct display_names *names,
                       struct recent_rows request);
-/* Applies the values that wait for a class, and forgets all held ones. */
-void rule_class_release(struct rule_set *set);
+/* Forgets the held values of removed rules. Follows rule_bind_streams(). */
+void rule_class_prune(struct rule_set *set);
 /* Applies new classes. Returns whether it has retired a series. */
 bool rule_class_tick(struct rule_set *set, int64_t now_s);
 
