@@ -155,7 +155,8 @@ def the_program_gets_nothing_of_a_rule_that_is_gone(site):
     down, log = Web(503), site.folder / "events"
     words = *PROGRAM, "--notify", "alerts"
     restart(site, [], *down.options, *words)
-    for name, expression in ("page", "m:v > 5"), ("lost", "m:v > 6"), ("typo", "m:w > 5"):
+    for name, expression in (("page", "m:v > 5"), ("lost", "m:v > 6"),
+                             ("typo", "m:w > 5")):
         save(site, name, expression)
     report(site, 9)
     site.wait(70 * MINUTE, 10 * MINUTE)
@@ -197,10 +198,12 @@ def the_rules_pass_to_a_successor_but_lock_no_owner_out(site):
     # Saving takes them over, with the series that fires.
     save(site, "warm", "m:v* > 5", replaces="warm")
     site.write('m,d=a v2="unknown"')
-    assert problems(site) == [] and ask(site, "alerts").json()["rules"][0]["firing"] == 1
+    assert problems(site) == []
+    assert ask(site, "alerts").json()["rules"][0]["firing"] == 1
     restart(site, ["file: m:v > 50"], *hook.options)
     report(site, 1)
-    assert [x for x in events(hook) if x[1]] == [("firing", "warm"), ("recovered", "warm")]
+    assert [x for x in events(hook) if x[1]] == [
+        ("firing", "warm"), ("recovered", "warm")]
 
 
 def the_configuration_wins_and_the_owner_is_told(site):
@@ -223,7 +226,7 @@ def the_configuration_wins_and_the_owner_is_told(site):
         ("devices", {"stream": "m", "group": "a\tb"}, 400, "control"),
     ]:
         response = ask(site, route, **form)
-        assert response.status == status and text in response.text, (form, response.text)
+        assert response.status == status and text in response.text, response.text
     save(site, "warm", "m:v > 5 to service")
     save(site, "clash", "m:v > 6")
     assert ask(site, "rules", name="warm", expression="m:v > 1").status == 409
@@ -232,7 +235,8 @@ def the_configuration_wins_and_the_owner_is_told(site):
     restart(site, ["clash: m:v > 50"], *named(owner=owner))
     report(site, 9)
     assert events(owner) == [("unprotected", None), ("firing", "warm")], site.log
-    assert [(x["origin"], (x["problem"] or "").split(":")[0]) for x in listed(site)] == [
+    rules = listed(site)
+    assert [(x["origin"], (x["problem"] or "").split(":")[0]) for x in rules] == [
         ("configuration", ""), ("dashboard", "it notifies all targets"),
         ("dashboard", "it does not run")]
     save(site, "warm", "m:v > 5", replaces="warm")

@@ -6,6 +6,7 @@
 #ifndef QRES_HOST_UTF8_H
 #define QRES_HOST_UTF8_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
