@@ -74,6 +74,7 @@ async function table(page, label) {
 withBrowser();
 before(async () => {
   const settings = ["meter:energy unit=kWh", "meter:energy{id=daily} kind=counter", "meter:energy{id=hourly} kind=counter", "meter:energy{id=jitter} kind=counter"];
+  settings.push("*:value{domain=sensor,entity_id=gas} reporting=on-change");
   await recorder.start("--influx", "yes", ...settings.flatMap((setting) => ["--series", setting]));
   const lines = [
     ...Object.keys(METERS).flatMap(rowsOf),
@@ -81,6 +82,7 @@ before(async () => {
     ...[[52.25, "10-27T18:00"], [53, "10-27T19:00"], [53.5, "10-30T08:00"]].map((row) => washer(...row)),
     ...[[-20, "2025-10-25T12:00Z"], [-18, "2025-10-26T00:30Z"], [-5, "2025-10-26T01:30Z"], [-20, "2025-10-26T02:30Z"]].map(([value, time]) => probe(value, Date.parse(time))),
     ...[0, 9000, 9000.5, 9001].map((value, i) => `meter,id=new energy=${value} ${(START + i * 40 * MINUTE) / 1000}`),
+    ...TIMES.flatMap((time, i) => (i % 3 ? [] : `m³,domain=sensor,entity_id=gas value=${plain(i) / 1000},device_class_str="gas" ${time / 1000}`)),
     `log note="@SUM(A1)" ${Date.parse("2025-10-26T00:30Z") / 1000}`,
   ];
   assert.equal((await fetch(`${recorder.address}write?precision=s`, { method: "POST", body: lines.join("\n") })).status, 204);
@@ -142,6 +144,12 @@ test("counters in Berlin", (t) =>
       assert.deepEqual(found.map(([, value]) => value), [0, 0, 0, 0, 1, 0, 0]);
     });
 
+    await t.test("its reading at midnight completes the day that ends", async () => {
+      await go(page, `${entity("m³", "gas")}&${WEEK}`);
+      const found = await plotted(page, "readings value{domain=sensor,entity_id=gas}");
+      assert.deepEqual(found.map(([, value]) => value), DAILY.slice(1, 8));
+    });
+
     await t.test("short ranges and options for readings show the readings", async () => {
       for (const option of ["draw=lines", "y.energy=8000..9000", "per=reading", `from=${iso(START)}&to=${iso(START + 6 * HOUR)}`]) {
         await go(page, `${meter("plain")}&${option}`);
@@ -182,7 +190,7 @@ test("counters in Berlin", (t) =>
       await go(page, `${meter("reset")}&${meter("gap")}&${meter("plain")}&per=reading&${WEEK}`);
       const rows = (await table(page, "Row per day")).slice(1).map((line) => line.split(","));
       assert.deepEqual(rows.map((row) => Number(row[2])), DAILY.slice(1, 8));
-      const levels = [at("10-24T00:00"), at("10-24T23:55")].map((i) => String(plain(i) / 1000));
+      const levels = [at("10-24T00:00"), at("10-24T23:55")].map((i) => String(plain(i) / 1000).replace(/\.\d{3}$/, "$&0"));
       assert.deepEqual([rows[1][0], rows[1][3], rows[1][6], rows[1][8], rows[1][9]], ["2025-10-24", "Counter reset", ...levels, "288"]);
       assert.match(rows[6][5], /^Estimated/);
     });
@@ -197,6 +205,15 @@ test("counters in Berlin", (t) =>
       for (const label of ["From", "y min", "Export table"]) assert.ok(await page.getByLabel(label, { exact: true }).isVisible(), label);
     });
   }));
+
+test("a German browser exports decimal commas, and no number that resembles thousands", () =>
+  explore(`${meter("plain")}&${entity("°C", "probe")}&${WEEK}`, async (page) => {
+    const [headings, ...rows] = await table(page, "Row per day");
+    assert.match(headings, /^Day \(Europe\/Berlin\);Hours;"meter plain energy, increase \(kWh\)";/);
+    assert.equal(rows[3], '2025-10-26;25;"16,57";;-20;"-19,32";-5;3');
+    const day = DAILY.findIndex((value, i) => i > 0 && /\.\d{3}$/.test(value));
+    assert.equal(rows[day - 1].split(";")[2], `"${DAILY[day].toFixed(4).replace(".", ",")}"`);
+  }, { locale: "de-DE" }));
 
 test("days begin at midnight in a zone with a fractional offset", () =>
   explore(meter("glitch"), async (page) => assert.deepEqual(await bars(page, "glitch"), usePer(dayIn("Asia/Kathmandu"))), { timezoneId: "Asia/Kathmandu" }));

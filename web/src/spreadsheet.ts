@@ -25,7 +25,14 @@ export function saveFile(fileName: string, content: Blob | string): void {
   if (href !== content) setTimeout(() => URL.revokeObjectURL(href), 60000);
 }
 
-/** No text becomes a formula. Excel requires the byte order mark to read UTF-8. */
+/**
+ * Numbers follow the browser's language, because a German spreadsheet reads 743.788 as 743788. In case the
+ * spreadsheet's language differs, a fourth decimal keeps three from resembling a group of thousands.
+ * No text becomes a formula. Excel requires the byte order mark to read UTF-8.
+ */
 export function saveSpreadsheet(fileName: string, rows: Cell[][]): void {
-  saveFile(fileName, new Blob(["\uFEFF", csvFile(rows)], { type: "text/csv;charset=utf-8" }));
+  const [point, delimiter] = (0.5).toLocaleString(navigator.language).includes(",") ? [",", ";"] : [".", ","];
+  const localise = (cell: Cell) => (typeof cell === "number" ? String(cell).replace(/\.\d{3}$/, "$&0").replace(".", point) : cell);
+  const file = csvFile(rows.map((cells) => cells.map(localise)), delimiter);
+  saveFile(fileName, new Blob(["\uFEFF", file], { type: "text/csv;charset=utf-8" }));
 }

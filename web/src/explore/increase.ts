@@ -1,7 +1,7 @@
 /* increase.ts: how much a counter rose in each period. web/README.md, "Counters", has the rules. */
 import { periodsIn } from "./periods";
 import type { Bucket, Curve, Period, Range } from "./series";
-import { DAY, HOUR } from "./time";
+import { DAY, HOUR, MINUTE } from "./time";
 import { extremes } from "./y_range";
 
 /** The readings of an hour or less. Rollups have no first and last value, so neither has this. */
@@ -24,7 +24,7 @@ export interface Meter {
   pauseMax: number;
 }
 
-type Point = { time: number; value: number; isUnordered?: boolean };
+type Point = { time: number; value: number; isUnordered?: boolean; isTimed?: boolean };
 /** `gain` is undefined where it cannot be known. A step of no length books it at that time. */
 type Step = Range & { gain: number | undefined; event?: keyof typeof EVENTS | undefined };
 
@@ -67,7 +67,7 @@ function pointsOf({ slices, usual }: Meter): Point[] {
     const values = count === 1 ? [min] : falls ? [max, min] : [min, max];
     const isUnordered = size === HOUR && count > 2 && mayFall(slices, i, usual);
     level = values.at(-1)!;
-    return values.map((value, j) => ({ time: start + j * size * (1 - 1 / count), value, isUnordered }));
+    return values.map((value, j) => ({ time: start + j * size * (1 - 1 / count), value, isUnordered, isTimed: size === MINUTE }));
   });
 }
 
@@ -94,7 +94,7 @@ function stepsOf(meter: Meter): Step[] {
   const mark = (time: number, event: Step["event"], gain = 0) => steps.push({ from: time, to: time, gain, event });
   let last = points[0];
   for (let i = 1; last && i < points.length; i++) {
-    const { time: to, value, isUnordered } = points[i]!;
+    const { time: to, value, isUnordered, isTimed } = points[i]!;
     const { time: from, value: level } = last;
     const isSteady = value <= level && isJitter(level, value, usual);
     const faulty = isSteady || value === level ? 0 : glitchLength(points, i, last, usual, resolution);
@@ -116,7 +116,8 @@ function stepsOf(meter: Meter): Step[] {
       const isJump = isLarge && gain > level && gain > 10 * ((points[i + 1]?.value ?? value) - value);
       const isAtEnd = isJump || (reportsChanges && (gain <= 2 * usual || to - from <= LONG_STEP));
       steps.push({ from, to, gain: isAtEnd ? 0 : gain });
-      if (isAtEnd) mark(to, isJump ? "jump" : undefined, isJump ? 0 : gain);
+      // The use precedes its reading, so one at midnight belongs to the day that ends.
+      if (isAtEnd) mark(isTimed ? to - 1 : to, isJump ? "jump" : undefined, isJump ? 0 : gain);
     }
     last = { time: to, value: isSteady ? level : value };
   }

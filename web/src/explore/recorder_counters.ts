@@ -4,8 +4,9 @@ import { offsetAt } from "../calendar";
 import { display } from "../display.svelte";
 import { zone } from "../zone.svelte";
 import { increases, JUMP_FACTOR, mayFall, usualRate, type Slice } from "./increase";
+import { periodsIn } from "./periods";
 import { loadBuckets, loadCurves, loadModels } from "./recorder_curves";
-import { groupBy, idOf, type Curve, type CurveRequest, type Range } from "./series";
+import { groupBy, idOf, unique, type Curve, type CurveRequest, type Range } from "./series";
 import { aligned, DAY, HOUR, MINUTE } from "./time";
 
 /** The search for the readings on both sides of a range widens in these stages. */
@@ -20,6 +21,11 @@ function isCounter(series: CurveRequest): boolean {
   const { isEntity, deviceClass } = display.of(series);
   const model = behaviourOf(series);
   return model?.kind === "counter" || (isEntity && !model?.is_kind_set && /^(value|state)$/.test(series.field) && /^(energy|gas|water)$/.test(deviceClass));
+}
+
+function reportsOnChange(series: CurveRequest): boolean {
+  const model = behaviourOf(series);
+  return model ? model.reporting === "on_change" : display.of(series).isEntity;
 }
 
 /** In the order of `wanted`. */
@@ -43,8 +49,12 @@ function refined(slices: Slice[], finer: Slice[]): Slice[] {
   return groupBy(slices, hourOf).flatMap(([hour, own]) => (count(parts.get(hour) ?? []) >= count(own) ? parts.get(hour)! : own));
 }
 
-/** The hours that need the time or order of their readings: sparse ones, those around a fall or jump, and those that the range divides. */
-function unclear(hours: Slice[], usual: number, { from, to }: Range): Range[] {
+/**
+ * The hours that need the time or order of their readings: sparse ones, those around a fall or jump, and those that the range
+ * divides. If a rise counts at its reading, so does an hour that begins a day's or month's bar with one.
+ */
+function unclear(hours: Slice[], usual: number, series: CurveRequest): Range[] {
+  const { from, to } = series.range;
   const spanOf = (own: Slice[]) => ({ from: own[0]!.start, to: own.at(-1)!.start + HOUR });
   if (hours.length > 0 && hours.reduce((sum, { count }) => sum + count, 0) <= 2 * hours.length) return [spanOf(hours)];
   const isDivided = ({ start }: Slice) => [from, to].some((end) => end > start && end < start + HOUR);
@@ -53,7 +63,12 @@ function unclear(hours: Slice[], usual: number, { from, to }: Range): Range[] {
     if (min < (hours[i - 1]?.max ?? 0) / 4) lost = hours[i - 1]!.max;
     return max - min > 0.8 * lost || (usual > 0 && max - min > JUMP_FACTOR * usual && max > 2 * min);
   };
-  const chosen = hours.filter((hour, i) => mayJump(hour, i) || isDivided(hour) || mayFall(hours, i, usual)).slice(-REFINED_MAX);
+  const doubtful = hours.filter((hour, i) => mayJump(hour, i) || isDivided(hour) || mayFall(hours, i, usual));
+  const recorded = { from: Math.max(from, hours[0]?.start ?? to), to: Math.min(to, (hours.at(-1)?.start ?? from) + HOUR) };
+  const periods = series.bars !== "hour" && reportsOnChange(series) ? [...periodsIn(recorded, series.bars!)] : [];
+  const edges = new Set(periods.flatMap((period) => [period.from, period.to]));
+  const rising = hours.filter(({ start, min }, i) => edges.has(start) && min > (hours[i - 1]?.max ?? min));
+  const chosen = unique([...rising, ...doubtful].slice(-REFINED_MAX)).sort((a, b) => a.start - b.start);
   let run = 0;
   const runs = chosen.map(({ start }, i) => (start - HOUR === chosen[i - 1]?.start ? run : ++run));
   return groupBy([...chosen.keys()], (i) => `${runs[i]}`).map(([, own]) => spanOf(own.map((i) => chosen[i]!)));
@@ -85,11 +100,11 @@ async function loadIncreases(wanted: CurveRequest[], signal: AbortSignal): Promi
   const offsets = Object.values(wanted[0]!.range).flatMap((end) => [end, end - 182 * DAY].map((time) => offsetAt(time, zone.name)));
   const size = [HOUR, HOUR / 2].find((one) => offsets.every((offset) => offset % one === 0)) ?? HOUR / 4;
   const parts = await loadSlices(wanted, (i) => (size < HOUR ? [aligned(wanted[i]!.range, HOUR)] : []), size, signal);
-  const minutes = await loadSlices(wanted, (i) => unclear(hours[i]!, rates[i]!, wanted[i]!.range), MINUTE, signal);
+  const minutes = await loadSlices(wanted, (i) => unclear(hours[i]!, rates[i]!, wanted[i]!), MINUTE, signal);
   return wanted.map((series, i) => {
     const slices = refined(refined(hours[i]!, parts[i]!), minutes[i]!);
     const model = behaviourOf(series);
-    const reportsChanges = model ? model.reporting === "on_change" : display.of(series).isEntity;
+    const reportsChanges = reportsOnChange(series);
     const heldUntil = reportsChanges && model && !model.is_overdue && !model.is_ended ? recorderNow() : undefined;
     // A daily counter that reports changes is silent for up to a day before its reset, and an inverter for a night.
     const pauseMax = reportsChanges ? 26 * HOUR : Math.min(Math.max(model?.hold_ms ?? Infinity, 2 * HOUR), 18 * HOUR);
