@@ -32,6 +32,11 @@ async function write(lines) {
   assert.equal((await fetch(`${site.address}write?precision=ms`, { method: "POST", headers, body: lines.join("\n") })).status, 204);
 }
 
+async function post(path, form) {
+  const headers = { authorization: `Bearer ${TOKENS["token-file"]}` };
+  assert.ok((await fetch(`${site.address}api/v1/${path}`, { method: "POST", headers, body: new URLSearchParams(form) })).ok, path);
+}
+
 async function notification(kind) {
   for (const start = Date.now(); !delivered.some((one) => one.kind === kind); await sleep(100)) assert.ok(Date.now() - start < TIMEOUT_MS, kind);
   return delivered.find((one) => one.kind === kind);
@@ -107,3 +112,28 @@ test("after a crash, a reader changes the rule from its chart with the full toke
     await shows(dialog, "> 0 priority 5");
   }, "read-token-file");
 });
+
+test("an open dialog does not undo what another tab has saved", () =>
+  visit("overview", async (page) => {
+    const dialog = page.getByRole("dialog");
+    const name = "<i>Freezer temp high";
+    const rule = (limit) => ({ name, replaces: name, expression: `"cold store:temp"{device="f,1"} > ${limit}` });
+    await press(page, "Set up: <i>Freezer");
+    await shows(dialog, "> 0 priority 5");
+    await post("devices", { stream: "cold store", key: "device=f\\,1", name: "Chest", group: "Cellar" });
+    await dialog.getByLabel("Group").fill("Shop");
+    await press(dialog, "Save name");
+    await shows(dialog.getByRole("status"), "are saved");
+    assert.deepEqual([await dialog.getByLabel("Name", { exact: true }).inputValue(), await dialog.getByLabel("Group").inputValue()], ["Chest", "Shop"]);
+
+    await press(dialog, `Change ${name}`);
+    await post("rules", rule(1));
+    await dialog.getByLabel("Value").fill("2");
+    await press(dialog, "Save rule");
+    await shows(dialog.getByRole("alert"), /Nothing was changed.*> 1”/);
+    await press(dialog, "Save rule");
+    await shows(dialog, "> 2 priority 5");
+    await post("rules", rule(3));
+    await press(dialog, `Remove ${name}`);
+    await shows(dialog.getByRole("alert"), /Nothing was changed.*> 3”/);
+  }));

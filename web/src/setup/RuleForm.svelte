@@ -107,6 +107,8 @@
     </div>
     {#if typeof choice?.one.value === "number" && states.length === 0}
       <small>The latest reading is {withUnit(exact(Number(choice.one.value.toPrecision(7))), unit)}.</small>
+    {:else if typeof choice?.one.value === "boolean" || (typeof choice?.one.value === "string" && states.length === 0)}
+      <small>The latest reading is “{choice.one.value}”.</small>
     {/if}
     {#if choice && draft.operator !== NO_DATA && behaviourOf(choice.one)?.kind === "counter"}
       <small>This is a counter. A rule checks its total, not its increase per day.</small>

@@ -69,11 +69,23 @@
     return true;
   }
 
+  /** Another tab or user may have changed the rule since it was shown. If so, the owner sees that first. */
+  async function isOutdated(rule: StoredRule): Promise<boolean> {
+    await load();
+    const current = settings!.rules.find(({ name, origin }) => name === rule.name && origin === rule.origin);
+    if (!current || current.expression === rule.expression) return false;
+    error = `Nothing was changed: this rule was meanwhile set to “${current.expression}”. To overrule that, try again.`;
+    edited &&= { rule: current };
+    return true;
+  }
+
   async function saveRule(name: string, expression: string): Promise<void> {
+    if (edited?.rule && (await isOutdated(edited.rule))) return;
     if (await change("rules", { name, expression, replaces: edited?.rule?.name ?? "" }, `The rule “${name}” is in effect.`)) await showForm(undefined);
   }
 
   async function removeRule(rule: StoredRule): Promise<void> {
+    if (await isOutdated(rule)) return;
     if (!(await change("rules/remove", { name: rule.name }, `The rule “${rule.name}” is removed.`))) return;
     removed = rule;
     await showForm(undefined);
@@ -81,6 +93,11 @@
 
   async function saveName(event: Event): Promise<void> {
     event.preventDefault();
+    const [before, typed] = [stored, { name: name.trim(), group: group.trim() }];
+    // An untouched field keeps what another tab has saved meanwhile.
+    await load();
+    if (typed.name !== (before?.name ?? "")) name = typed.name;
+    if (typed.group !== (before?.group ?? "")) group = typed.group;
     const form = { stream: device!.stream, key: device!.key, name: name.trim(), group: group.trim() };
     if (await change("devices", form, "The name and group are saved.")) display.expire();
   }
