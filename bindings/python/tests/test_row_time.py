@@ -452,6 +452,12 @@ def test_rows_that_contradict_their_times_are_not_deleted(tmp_path):
             assert deleted(path, time="date", **bounds) != 0, path
 
 
+def test_zero_bytes_are_no_zero_date(tmp_path):
+    table = pa.table({"time": [bytes(16), b"\x01" * 16], "v": [1, 2]})
+    qres.write(tmp_path / "a.qres", table)  # a notice would be an error
+    assert qres.open(tmp_path / "a.qres").to_arrow().equals(table)
+
+
 def test_stored_row_times_stay_but_are_checked(tmp_path):
     """One first row leaves the file as release 0.6 would have written it."""
     frame = pd.DataFrame({"date": DAY, **COMPLETED["period"], "v": 1})

@@ -443,7 +443,8 @@ static void note_typed_zero_dates(const struct time_cells *cells,
     for (uint32_t i = 0; i < cells->column_count && verdict.doubts == 0; i++) {
         const struct qres_field *field = &sample->schema->fields[i];
         bool is_time =
-            field->kind == QRES_TEXT && time_name_rank(field->name) != 0;
+            field->kind == QRES_TEXT && time_name_rank(field->name) != 0 &&
+            batch_schema_type(sample->schema, i).logical != QRES_LOGICAL_BINARY;
 
         for (uint32_t row = 0; is_time && row < cells->row_count; row++) {
             if (time_is_zero_date(cells->get(cells->context, row, i, room))) {
