@@ -7,6 +7,7 @@ import { groupBy } from "../health/group";
 import { finder, problemFinder } from "../health/tables";
 import { compare } from "../naming";
 import type { Rule, RuleCheck, Said } from "../recorder";
+import { decompose } from "../setup/rule_draft";
 import { duration, exact, roughlyAgo } from "../words";
 
 /** One set of tags of a stream, or a stream without tags. */
@@ -60,8 +61,10 @@ export function awaitedDevices(stored: Device[], { status }: Said): Device[] {
   return status.streams.filter(({ name, silent_s }) => !known.has(name) && silent_s === null).map(({ name }) => toDevice(name, "", []));
 }
 
-function labelledChecks({ name, operator, threshold, for_ms, checks = [] }: Rule): Condition["checks"] {
-  const limit = [operator, typeof threshold === "number" ? exact(threshold) : threshold, for_ms && `for ${duration(for_ms / 1000)}`].filter(Boolean).join(" ");
+function labelledChecks({ name, expression, operator, threshold, for_ms, checks = [] }: Rule): Condition["checks"] {
+  // The API gives `false` as 0.
+  const word = /^(true|false)$/.exec(decompose(expression)?.value ?? "")?.[0];
+  const limit = [operator, word ?? (typeof threshold === "number" ? exact(threshold) : threshold), for_ms && `for ${duration(for_ms / 1000)}`].filter(Boolean).join(" ");
   return checks.map((one) => ({ ...one, rule: name, limit }));
 }
 

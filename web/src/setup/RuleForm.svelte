@@ -30,7 +30,8 @@
   const usualTargets = $derived(targetNames.filter((name) => settings.targets.some((one) => one.name === name && one.is_default)));
 
   function conditionFor(one: Reading): Pick<Draft, "operator" | "value"> {
-    const [first] = statesOf(one);
+    // The present state is more likely the normal one: a closed Zigbee door is `true`, and a dry leak sensor `false`.
+    const first = statesOf(one).find(([value]) => value !== String(one.value));
     return { operator: first || one.isText || typeof one.value === "string" ? "=" : ">", value: first?.[0] ?? "" };
   }
 
