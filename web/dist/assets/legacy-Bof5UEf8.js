@@ -1,1 +1,0 @@
-import{Jn as e}from"./index-DCC9rjPC.js";e();
