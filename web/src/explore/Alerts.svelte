@@ -41,7 +41,7 @@
 <ul aria-label="Alerts">
   {#each faultsFirst.slice(0, limit) as alert, i (i)}
     <li>
-      <Status state={reasonOf(alert)} />
+      <Status state={reasonOf(alert)} label={reasonOf(alert) === "rule" && alert.end_ms !== null ? "Rule fired" : undefined} />
       <span>{describe(alert)}</span>
       <button class="quiet" onclick={() => zoom(alert)}>Zoom</button>
     </li>
