@@ -394,7 +394,9 @@ def a_recorder_that_is_locked_out_of_its_rules_tells_once(site):
     base = f"webhook = {hook.url}\nhttp = 0\n[stream x]\npost = yes\n"
     with Recorder(BUILD, site.folder) as other:
         config = site.folder / "other.ini"
-        config.write_text(f"rule = a: x:t > 1\n{base}")
+        (port,) = free_ports(1)
+        config.write_text(f"rule = a: x:t > 1\nmqtt = mqtt://127.0.0.1:{port}\n"
+                          f"mqtt-events = alerts\n{base}")
         for _ in range(2):
             expect(other.start("--config", config).finish(), 3)
         assert "another recorder with rules" in hook.wait(1)["text"]

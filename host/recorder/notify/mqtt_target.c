@@ -53,8 +53,13 @@ static void send_to_broker(void *context, struct notify_delivery *delivery) {
     const struct mqtt_target *target = context;
     char *payload = NULL;
     size_t size = 0;
-    struct json json = {.to = open_memstream(&payload, &size)};
+    struct json json = {0};
 
+    if (target->client == NULL) {
+        on_receipt(delivery, "the recorder has not started");
+        return;
+    }
+    json.to = open_memstream(&payload, &size);
     if (json.to != NULL) {
         write_payload(target, delivery->notification, &json);
     }
@@ -71,8 +76,12 @@ static void send_to_broker(void *context, struct notify_delivery *delivery) {
 
 static const char *find_broker_obstacle(const void *context) {
     const struct mqtt_target *target = context;
-    const struct mqtt_client_stats *stats = mqtt_client_stats(target->client);
+    const struct mqtt_client_stats *stats;
 
+    if (target->client == NULL) {
+        return NULL;
+    }
+    stats = mqtt_client_stats(target->client);
     return stats->protocol == NULL && stats->problem[0] != '\0' ? stats->problem
                                                                 : NULL;
 }

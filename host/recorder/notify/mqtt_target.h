@@ -10,7 +10,7 @@
 
 struct json;
 
-/* The owner of the connection sets the last two before the first delivery. */
+/* The owner of the connection sets the last two, unless the start fails. */
 struct mqtt_target {
     const char *topic;
     const char *recorder;       /* the client identifier */
