@@ -144,6 +144,22 @@ def a_recovery_gives_the_duration_and_the_worst_value(site):
     worst = {each["rule"]: each["worst_value"] for each in listed
              if each["kind"] == "rule" and not each["no_readings"]}
     assert worst == {"warm": "-3.5", "low": "9", "gone": None}, worst
+    site.send(162, "k t=-19,b=2")
+    site.send(163, "k t=-19,b=12")
+    site.expect(164, "firing")
+    site.stop()
+    path = site.state / "alerts/rules"  # release 0.6 kept only the last value
+    lines = path.read_text().splitlines(keepends=True)
+    path.write_text("".join(each for each in lines if not each.startswith("values")))
+    site.begin(*rules)
+    site.send(165, "k t=-19,b=11")
+    site.stop()
+    site.begin(*rules)
+    site.send(172, "k t=-19,b=80")
+    site.expect(173, "b is 80 (lasted 10 min)")
+    site.send(174, "k t=-19,b=7")
+    site.send(176, "k t=-19,b=80")
+    site.expect(177, "firing", "b is 80 (lasted 2 min, worst value 7)")
 
 
 def clear_always_bridges_a_dip_while_pending(site):

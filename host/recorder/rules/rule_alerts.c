@@ -166,7 +166,8 @@ static void report_extent(const struct rule_series *series,
     const struct rule_operator *comparison = series->rule->setting->comparison;
     char text[DISPLAY_TEXT_SIZE];
 
-    if (!comparison->is_for_states && !words->is_state) {
+    if (!comparison->is_for_states && !words->is_state &&
+        !series->is_worst_partial) {
         (void)snprintf(
             report->worst, sizeof report->worst, "%.40s%s",
             rule_number_round(series->rule->setting, series->worst, text),
@@ -287,7 +288,7 @@ const char *rule_set_worst(struct rule_set *set, const struct alert_key *key,
                 : NULL;
 
         if (series != NULL && series->phase == RULE_FIRING &&
-            !setting->comparison->is_for_states) {
+            !setting->comparison->is_for_states && !series->is_worst_partial) {
             return rule_number_text(series->worst, out);
         }
     }
@@ -347,7 +348,7 @@ static void describe_end(const struct rule_set *set,
     const char *word;
 
     rule_text_append(is_late ? LATE_WORDS : "", text, ALERT_TEXT_SIZE);
-    if (series->rule != NULL &&
+    if (series->rule != NULL && !series->is_worst_partial &&
         !series->rule->setting->comparison->is_for_states) {
         rule_text_append(RULE_WORST_WORDS, text, ALERT_TEXT_SIZE);
         rule_text_append(rule_number_text(series->worst, number), text,
@@ -486,6 +487,7 @@ void rule_series_set_phase(struct rule_set *set, struct rule_series *series,
         }
         series->ended_ms = series->last_ms;
     }
+    series->is_worst_partial &= series->phase != RULE_OK;
     series->rule->counts[series->phase]--;
     series->rule->counts[phase]++;
     series->phase = phase;
@@ -570,6 +572,7 @@ static void describe_past(const struct rule_set *set,
     series->since_ms = excursion->start_ms;
     series->ended_ms = excursion->end_ms;
     series->worst = excursion->worst;
+    series->is_worst_partial = false;
     series->value.is_number = false;
     series->phase = RULE_FIRING;
     rule_text_copy(excursion->fired_value, series->value.text, RULE_VALUE_SIZE);

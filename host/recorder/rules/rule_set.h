@@ -105,8 +105,9 @@ struct rule_series {
     uint8_t absent_rows;   /* since then */
     uint8_t dropouts;      /* losses during which its device kept reporting */
     uint8_t
-        told_count;    /* reports of its value to people; 0: none in this run */
-    bool has_live_row; /* on this connection to the broker */
+        told_count; /* reports of its value to people; 0: none in this run */
+    bool is_worst_partial;  /* the condition began under release 0.5 or 0.6 */
+    bool has_live_row;      /* on this connection to the broker */
     bool live_row_meets;    /* the last one was undated, and met the limit */
     uint32_t unsent_count;  /* firings that were too frequent to send */
     uint32_t retained_hash; /* of the last retained value; or 0 */

@@ -188,11 +188,12 @@ static void print_values(struct rule_state *state,
     (void)scalar_put_real(probe->high, 6, texts[2]);
     (void)scalar_put_real(probe->doubted, 15, texts[3]);
     state->needs_rewrite |=
-        state_file_print(
-            &state->records, "values\t%" PRId64 "\t%d\t%s\t%s\t%s\t%s\n",
-            series->ended_ms,
-            probe->is_jump * 4 + probe->is_doubted * 2 + probe->has_range,
-            texts[0], texts[1], texts[2], texts[3]) != QRES_OK;
+        state_file_print(&state->records,
+                         "values\t%" PRId64 "\t%d\t%s\t%s\t%s\t%s\n",
+                         series->ended_ms,
+                         series->is_worst_partial * 8 + probe->is_jump * 4 +
+                             probe->is_doubted * 2 + probe->has_range,
+                         texts[0], texts[1], texts[2], texts[3]) != QRES_OK;
 }
 
 static void parse_values(struct rule_series *series, char *text) {
@@ -207,7 +208,7 @@ static void parse_values(struct rule_series *series, char *text) {
     if (alert_split(text, fields, VALUES_FIELD_COUNT) &&
         scalar_parse_integer(fields[VALUES_ENDED], -TIME_MAX_MS, TIME_MAX_MS,
                              &ended_ms) &&
-        scalar_parse_integer(fields[VALUES_FLAGS], 0, 7, &flags) &&
+        scalar_parse_integer(fields[VALUES_FLAGS], 0, 15, &flags) &&
         scalar_read_real(qres_cell_of(fields[VALUES_WORST]), &worst) &&
         scalar_parse_real(fields[VALUES_LOW], -FLT_MAX, FLT_MAX, &low) &&
         scalar_parse_real(fields[VALUES_HIGH], low, FLT_MAX, &high) &&
@@ -221,6 +222,7 @@ static void parse_values(struct rule_series *series, char *text) {
         series->probe = probe;
         series->ended_ms = ended_ms;
         series->worst = worst;
+        series->is_worst_partial = (flags & 8) != 0;
     }
 }
 
@@ -373,6 +375,7 @@ static struct rule_series *parse_series(struct rule_state *state, char *text) {
     read.pace.mark_delay_s = read.seen_s - read.last_ms / 1000;
     (void)snprintf(read.value.text, sizeof read.value.text, "%s", fields[10]);
     /* Earlier releases wrote no `values` record. */
+    read.is_worst_partial = read.phase != RULE_OK;
     if (scalar_read_real(qres_cell_of(fields[10]), &read.worst)) {
         rule_probe_learn(&read.probe, read.worst);
     }

@@ -116,8 +116,10 @@ static void send_update(struct rule_set *set, struct rule_series *series) {
         report.heading = TITLE_MUCH_WORSE;
         rule_text_copy(report.statement, report.headline,
                        sizeof report.headline);
-        (void)snprintf(report.remark, sizeof report.remark, " (worst value %s)",
-                       report.worst);
+        if (!series->is_worst_partial) {
+            (void)snprintf(report.remark, sizeof report.remark,
+                           " (worst value %s)", report.worst);
+        }
         rule_series_send(set, series,
                          (struct hook_event){.kind = "firing",
                                              .key = key,
