@@ -100,7 +100,7 @@ async function summaries({ data, lines, view, signal }: Job, per: Period): Promi
       const own = bars[counters.indexOf(line)];
       if (!own) return summaryCells(line, curves[others.indexOf(line)]!, data);
       const bar = own.buckets.find(([start]) => start === from);
-      return [bar?.[3], bar ? own.remarks!.get(from)?.text : "No readings"];
+      return [bar?.[3], bar ? own.remarks!.get(from)?.text : "No readings in this period"];
     });
     rows.push([...(per === "hour" ? timeCells(from) : [periodLabel(from, per)]), Number(((to - from) / HOUR).toFixed(2)), ...cells]);
   }

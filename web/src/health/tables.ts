@@ -56,7 +56,7 @@ function amounts(...parts: [value: number | undefined, noun: string, fate: strin
   return parts.flatMap(([value, noun, fate]) => (value ? `${some(value, noun)} ${fate}` : [])).join(", ") || "none";
 }
 
-/** "Rule firing" would be wrong once it has ended. */
+/** The label of a state is in the present tense, which is wrong once it has ended. */
 export function alertLabel({ state, series, end }: Problem): string {
   if (end !== undefined && state === "rule") return "Rule fired";
   return end !== undefined && state === "unprotected" && series === "gap" ? "Interrupted" : LOOKS[state].label;
