@@ -20,7 +20,7 @@ const explore = (query, use, options) => visit(`explore?${query}`, use, { ready:
 /** Device b is at 10 before its outage and at 90 after it. No reading is between 20 and 80. */
 const at = (i) => T0 + i * 10 * MINUTE;
 const gapRows = numbers(600).flatMap((i) => [
-  [at(i), "a", i % 7],
+  [at(i), "a", (3 * i) % 7],
   ...(i < 100 || i >= 500 ? [[at(i), "b", i < 100 ? 10 : 90]] : []),
 ]);
 /** Most of these readings lie between two outages of different lengths. */
