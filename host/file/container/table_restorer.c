@@ -119,6 +119,7 @@ static int64_t *allocate_filled_cells(size_t size) {
     }
     platform_hint_huge_pages(cells, hinted);
     trimmed = realloc(cells, size);
+    /* cppcheck-suppress memleak ; it returns the one that is valid */
     return trimmed != NULL ? trimmed : cells;
 }
 

@@ -51,6 +51,7 @@ static int put_chunk(struct splice *splice, unsigned type, const uint64_t *head,
 
     packed->size = 0;
     for (size_t i = 0; i < count; i++) {
+        /* cppcheck-suppress objectIndex ; a single value has the count 1 */
         RETURN_IF_ERROR(qres_buffer_varint(packed, head[i]));
     }
     RETURN_IF_ERROR(qres_buffer_put(packed, rest.text, rest.size));

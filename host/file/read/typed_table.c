@@ -320,8 +320,9 @@ static int gather_words(struct typed_table *table, const int64_t *cells,
     RETURN_IF_ERROR(ARRAY_RESERVE(&table->ends, count));
     codes = table->ends.items;
     for (size_t i = 0; i < count; i++) {
-        codes[i] = (uint32_t)cells[i] |
-                   ((uint32_t)word_count & (uint32_t)qres_asr64(cells[i], 63));
+        uint32_t sign = (uint32_t)((uint64_t)cells[i] >> 63);
+
+        codes[i] = (uint32_t)cells[i] | ((uint32_t)word_count & (0u - sign));
     }
     return batch_column_gather(out, words, codes, count, TYPED_STRINGS_MAX);
 }

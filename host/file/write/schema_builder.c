@@ -271,9 +271,11 @@ static int rebuild_record(struct schema_builder *builder,
     RETURN_IF_ERROR(
         source_format_read(&groups->reader.schema, &source, &ignored));
     ignores_key = qres_moment_is_extended(given.format);
-    schema_builder_begin(
-        builder, &groups->table.dialect, &groups->reader.schema,
-        ignores_key ? &(struct time_key){0} : &given, &groups->table.group);
+    if (ignores_key) {
+        given = (struct time_key){0};
+    }
+    schema_builder_begin(builder, &groups->table.dialect,
+                         &groups->reader.schema, &given, &groups->table.group);
     builder->record.ignores_key = ignores_key;
     builder->record.has_types = groups->index.types_offset != 0;
     builder->meanings.is_json |= source_is_json(&source);

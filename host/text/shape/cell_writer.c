@@ -912,6 +912,7 @@ static void fill_run(struct qres_cell_writer *writer, const int64_t *cells,
         fill_names(writer, others, other_count, printed);
     }
     for (size_t i = 0; i < other_count; i++) {
+        /* cppcheck-suppress uninitvar ; the loop above has set these rows */
         slots[rows[i]] = printed[i];
     }
 }
