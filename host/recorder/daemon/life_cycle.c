@@ -337,9 +337,7 @@ static void is_second(uv_timer_t *timer) {
     anomaly_peers_tick(&recorder->anomaly_peers);
     learner_set_tick(&recorder->learners, &recorder->loop);
     event_limit_report_incidents(&recorder->hook, false);
-    if (recorder->status.set != NULL) { /* the start has succeeded */
-        recorder_end_restored_failures(recorder);
-    }
+    recorder_end_restored_failures(recorder);
     alert_store_tick(&recorder->hook.alerts, &recorder->loop);
     group_commit_tick(&recorder->group);
     if (!recorder->is_test) {

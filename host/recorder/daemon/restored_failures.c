@@ -73,6 +73,8 @@ static void end_restored_failure(void *context, struct alert *alert) {
 }
 
 void recorder_end_restored_failures(struct recorder *recorder) {
-    alert_list_visit_active(&recorder->hook.alerts.list, end_restored_failure,
-                            recorder);
+    if (recorder->status.set != NULL) { /* the start has succeeded */
+        alert_list_visit_active(&recorder->hook.alerts.list,
+                                end_restored_failure, recorder);
+    }
 }
