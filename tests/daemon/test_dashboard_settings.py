@@ -21,11 +21,14 @@ PROGRAM = "--exec", "sh -c 'echo $1 $QRES_RULE >>events' sh"
 
 
 def ask(site, route, headers=None, **form):
-    method = "POST" if form else "GET"
-    body = urlencode(form).encode() if form else None
-    response = site.request(method, f"/api/v1/{route}", body, FORM | (headers or {}))
+    path, headers = f"/api/v1/{route}", headers or {}
+    method = "POST" if form and route != "rules/preview" else "GET"
+    if method == "POST":
+        response = site.request(method, path, urlencode(form).encode(), FORM | headers)
+    else:
+        response = site.request(method, f"{path}?{urlencode(form)}", None, headers)
     if response.status != 204:
-        check_answer(method, f"/api/v1/{route}", response)
+        check_answer(method, path, response)
     return response
 
 
@@ -317,7 +320,7 @@ def the_preview_counts_what_the_recorder_fires(site):
         assert found["fired"] == len(starts) > 2, (name, found, starts)
         assert [each["start_ms"] for each in found["latest"]] == starts[:10], name
     assert found["from_ms"] == (NOON + 5 * MINUTE) * 1000
-    for expression, problem in (("m:w > 1", "field"), ("n:v > 1", "stream"),
+    for expression, problem in ((f"m:{'é' * 495} > 1", "field"), ("n:v > 1", "stream"),
                                 ("m:v > 1 and m:typo = 1", "typo")):
         assert problem in preview(site, expression)["problem"]
 

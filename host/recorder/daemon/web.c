@@ -88,7 +88,7 @@ static const struct route {
     {HTTP_POST, "/api/v1/rules", .page = web_put_rule, .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v1/rules/remove", .page = web_remove_rule,
      .kind = HTTP_WRITE},
-    {HTTP_POST, "/api/v1/rules/preview", .page = web_preview_rule},
+    {HTTP_GET, "/api/v1/rules/preview", .page = web_preview_rule},
     {HTTP_POST, "/api/v1/devices", .page = web_name_device, .kind = HTTP_WRITE},
     {HTTP_POST, "/write", .page = web_ingest_write, .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v2/write", .page = web_ingest_write, .kind = HTTP_WRITE},

@@ -253,7 +253,7 @@ static void remove_named_rule(const struct web_call *call) {
     }
 }
 
-static void preview_rule(const struct web_call *call) {
+void web_preview_rule(const struct web_call *call) {
     const unsigned limit_s = call->web->config.settings->max_query_seconds;
     struct dashboard_record record;
     struct rule_setting *rule = read_rule(call, &record);
@@ -278,10 +278,6 @@ void web_put_rule(const struct web_call *call) {
 
 void web_remove_rule(const struct web_call *call) {
     web_with_form(call, remove_named_rule);
-}
-
-void web_preview_rule(const struct web_call *call) {
-    web_with_form(call, preview_rule);
 }
 
 /* ---- names -------------------------------------------------------------- */

@@ -28,8 +28,8 @@
   let preview = $state.raw<Preview>();
   let error = $state("");
 
-  async function load(body: URLSearchParams, signal: AbortSignal): Promise<void> {
-    const response = await fetch("api/v1/rules/preview", { method: "POST", body, signal }).catch(() => undefined);
+  async function load(query: URLSearchParams, signal: AbortSignal): Promise<void> {
+    const response = await fetch(`api/v1/rules/preview?${query.toString()}`, { signal }).catch(() => undefined);
     const content = await response?.json().catch(() => undefined);
     if (signal.aborted) return;
     const isInvalid = response?.status === 400;
@@ -39,10 +39,10 @@
   }
 
   $effect(() => {
-    const body = new URLSearchParams({ name, expression });
+    const query = new URLSearchParams({ name, expression });
     const abort = new AbortController();
     [preview, error, isShown] = [undefined, "", false];
-    const timer = setTimeout(() => expression && void load(body, abort.signal), 300);
+    const timer = setTimeout(() => expression && void load(query, abort.signal), 300);
     return () => {
       clearTimeout(timer);
       abort.abort();

@@ -1,0 +1,1 @@
+import{Jn as e}from"./index-BbU-8lg1.js";e();
