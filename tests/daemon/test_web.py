@@ -86,6 +86,7 @@ def says_what_is_documented() -> None:
                                          "/api/v1/model/policy": 409,
                                          "/api/v1/model/history": 409,
                                          "/api/v1/query": 400,
+                                         "/api/v1/rules/preview": 400,
                                          **dict.fromkeys(OF_MEMBERS, 404),
                                          **dict.fromkeys(OF_INFLUX, 404)
                                          }.get(path, 200)
