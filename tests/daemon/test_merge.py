@@ -849,6 +849,9 @@ def files_of_two_sensors_are_not_made_unique_silently(root):
     assert "south.qres" in warning and "would revert" in warning, warning
     store(root, "d/south", HEAD + rows([5]) + rows([6], "{t},0.25\n"))
     assert "different sensors" in merge(root, "-q d --unique")["said"]
+    store(root, "d/south", HEAD + rows(range(9)))
+    said = merge(root, "-q d --unique")["said"]
+    assert "south.qres: warning: removed all rows" in said, said
 
 
 def a_new_row_among_parallel_files_is_reported(root):

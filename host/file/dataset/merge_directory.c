@@ -523,6 +523,13 @@ static int stage_part(struct directory_merge *task, size_t index,
     merge->result.changed_files++;
     RETURN_IF_ERROR(note_other_copies(task, file->member.path));
     RETURN_IF_ERROR(note_other_time(task, part, file->member.path));
+    if (part->result.row_count == 0 && part->result.duplicate_rows != 0) {
+        RETURN_IF_ERROR(add_file_notice(
+            task, file->member.path,
+            DATASET_WARNING "removed all rows, because other files repeat "
+                            "them; if it holds another sensor, undo this, and "
+                            "merge each file by itself"));
+    }
     RETURN_IF_ERROR(part->result.row_count > file->row_count
                         ? note_parallel_files(task, file)
                         : QRES_OK);
