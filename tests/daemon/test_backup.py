@@ -13,6 +13,7 @@ import resource
 import shutil
 import sys
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 from command_faults import sweep
@@ -338,6 +339,53 @@ def keeps_the_good_copy(node):
     assert "copied" in qres("backup", node.state, node.folder / "new", status=1).stderr
 
 
+def keeps_a_backup_that_is_newer_than_the_source(node):
+    def next_second():
+        second = int(time.time() + 0.05)  # file times lag by a tick
+        wait_until(lambda: time.time() > second + 1.05, "the next second")
+
+    def record_now(*numbers):
+        server = Influx(node, "--post", "t", preload=compile_library(INSTANT_SYNC))
+        for i in numbers:
+            assert server.write(f"m,id=d{i} v={i}i\n").status == 204
+            server.write(
+                f"v\n{i}\n", "/api/v1/streams/t/samples", {"Content-Type": "text/csv"}
+            )
+        node.shut_down(server.process)
+
+    older, same, newer, saved = (
+        node.folder / name for name in ("older", "same", "backup", "saved")
+    )
+    record_now(0)
+    qres("backup", node.state, older)
+    shutil.copytree(node.state, saved, ignore=shutil.ignore_patterns("run"))
+    next_second()
+    qres("backup", node.state, same)
+    record_now(1, 2)
+    next_second()
+    back_up(node)
+    before = files(newer)
+    next_second()
+    for go_back in (
+        lambda: shutil.copytree(saved, node.state),
+        lambda: shutil.copytree(older, node.state),
+        lambda: qres("restore", node.state, older),
+    ):
+        shutil.rmtree(node.state)
+        go_back()
+        record_now(3, 4, 5)
+        said = back_up(node, status=1)
+        assert re.findall(r"archive/(.): .* lacks 2 of", said) == ["m", "t"], said
+    # A backup without such rows is updated, and the other one stays protected.
+    qres("backup", node.state, same)
+    qres("backup", node.state, same)
+    assert back_up(node, status=1) == said
+    assert files(newer) == before
+    qres("restore", node.state, newer, "--from", re.search("--from (.*)`", said)[1])
+    back_up(node)
+    assert contents(newer) == (list(range(6)),) * 2
+
+
 def read_errors_cost_no_other_data(node):
     record(node, 0)
     back_up(node)
@@ -461,6 +509,7 @@ CASES = (
     keeps_modes_and_times_on_any_disk,
     refuses_wrong_directories,
     keeps_the_good_copy,
+    keeps_a_backup_that_is_newer_than_the_source,
     finds_damage_in_the_backup,
     read_errors_cost_no_other_data,
     root_keeps_the_owner,

@@ -22,9 +22,6 @@
 #include "segment_list.h"
 #include "wall_clock.h"
 
-#define SOURCE_ID_FILE "backup-id"
-#define LAST_TIME_PATH "%s/backup-time"
-
 static bool has_child(const char *directory, const char *name) {
     return access(STATE_PATH("%s/%s", directory, name), F_OK) == 0;
 }
@@ -111,40 +108,6 @@ static int run_backup_job(int (*run)(struct backup_job *),
     return fault_code(fault, result);
 }
 
-/* ---- the time of the last backup ---------------------------------------- */
-
-/* A failure only leaves an older or unknown time, so it is not an error. */
-static void record_backup_time(const char *state, int64_t time_s) {
-    const char *path = STATE_PATH(LAST_TIME_PATH, state);
-    const char *text = STATE_PATH("%lld\n", (long long)time_s);
-    const struct timespec times[] = {{.tv_nsec = UTIME_OMIT},
-                                     {.tv_sec = (time_t)time_s}};
-    struct fault ignored = {0};
-    struct stat facts;
-
-    if (!backup_has(state, "") && stat(state, &facts) == 0 &&
-        state_file_cache(path, qres_cell_of(text), 0644, &ignored) == QRES_OK) {
-        (void)utimensat(AT_FDCWD, path, times, AT_SYMLINK_NOFOLLOW);
-        (void)!lchown(path, facts.st_uid, facts.st_gid);
-    }
-}
-
-int64_t backup_last_time(const char *state) {
-    struct qres_buffer text = {0};
-    struct fault fault = {0};
-    int64_t time_s;
-    size_t at = 0;
-
-    (void)state_file_read(STATE_PATH(LAST_TIME_PATH, state), &text, &fault);
-    if (text.size == 0 || !scalar_parse_integer(state_file_line(&text, &at), 0,
-                                                INT64_MAX / 1000, &time_s)) {
-        time_s =
-            has_child(state, SOURCE_ID_FILE) ? BACKUP_UNKNOWN : BACKUP_NEVER;
-    }
-    qres_buffer_free(&text);
-    return time_s;
-}
-
 /* ---- backing up --------------------------------------------------------- */
 
 static int examine_state(struct backup_job *job) {
@@ -196,7 +159,7 @@ static void identify_source(const struct backup_job *job) {
         return;
     }
     if (!has_child(state, SOURCE_ID_FILE)) {
-        record_backup_time(state, backup_last_time(state));
+        backup_record_time(state, backup_last_time(state));
         create_identifier(job, SOURCE_ID_FILE);
     }
     /* The recorder must be able to write there. */
@@ -281,6 +244,8 @@ static int compare_stream_with_backup(struct backup_job *job,
         backup_job_problem(job, STATE_PATH("archive/%s: the backup has newer "
                                            "rows than the state directory",
                                            stream));
+    } else {
+        backup_compare_history(job, stream);
     }
     segment_list_free(&now);
     segment_list_free(&then);
@@ -416,7 +381,7 @@ int backup_create(const struct backup_request *request,
                          request->backup);
     }
     if (report->is_committed) {
-        record_backup_time(request->state, report->time_s);
+        backup_record_time(request->state, report->time_s);
     }
     return QRES_OK;
 }
@@ -604,11 +569,9 @@ int backup_restore(const struct backup_request *request,
     if (lock >= 0) {
         (void)close(lock);
     }
-    if (result == QRES_OK && report->is_committed) {
-        RETURN_IF_ERROR(backup_promote(request->state, fault));
-        record_backup_time(request->state, report->time_s);
-    }
-    return result;
+    return result == QRES_OK && report->is_committed
+               ? backup_promote(request->state, fault)
+               : result;
 }
 
 /* ---- checking ----------------------------------------------------------- */

@@ -400,9 +400,11 @@ void backup_target_close(struct backup_target *target) {
 /*
  * A node recognises a restored privacy budget by the time of the file's last
  * change (spec/privacy.md), which renaming the backup does not update.
+ * Returns the time of the backup, or 0 if its list is damaged.
  */
-static void mark_restored(const char *state) {
+static int64_t mark_restored(const char *state) {
     struct backup_list list = {0};
+    int64_t time_s;
 
     (void)backup_list_read(&list, state, "list", &(struct fault){0});
     for (size_t i = 0; i < list.files.count; i++) {
@@ -414,11 +416,14 @@ static void mark_restored(const char *state) {
         }
         apply_attributes(path, &list.files.items[i]);
     }
+    time_s = (int64_t)list.time_s;
     backup_list_free(&list);
+    return time_s;
 }
 
 int backup_promote(const char *state, struct fault *fault) {
     struct backup_target target;
+    int64_t time_s = 0;
     int result;
 
     if (!backup_has(state, "")) {
@@ -427,7 +432,7 @@ int backup_promote(const char *state, struct fault *fault) {
     RETURN_IF_ERROR(backup_require_list(state, fault));
     result = backup_target_open(&target, state, fault);
     if (result == QRES_OK) {
-        mark_restored(state);
+        time_s = mark_restored(state);
         result =
             state_file_rename(STATE_PATH("%s/" BACKUP_META, state),
                               STATE_PATH("%s/." BACKUP_META, state), fault);
@@ -435,6 +440,9 @@ int backup_promote(const char *state, struct fault *fault) {
     backup_target_close(&target);
     if (result == QRES_OK) {
         (void)prune_tree(state, "." BACKUP_META, NULL, &(struct fault){0});
+        if (time_s != 0) {
+            backup_record_time(state, time_s);
+        }
     }
     return result;
 }

@@ -161,6 +161,15 @@ int backup_job_store(struct backup_job *job, const char *path,
 /* Fills `job->next` with a consistent snapshot, and stores its files. */
 int backup_job_snapshot(struct backup_job *job);
 
+/* ==== Backup history (backup_history.c) =================================== */
+
+#define SOURCE_ID_FILE "backup-id"
+
+/* A failure only leaves an older or unknown time, so it is not an error. */
+void backup_record_time(const char *state, int64_t time_s);
+/* Reports rows of the earlier backup that a restore or roll-back has undone. */
+void backup_compare_history(struct backup_job *job, const char *stream);
+
 /* ==== State check (state_check.c) ========================================= */
 
 /* Lists a stream's segments and day files in its manifests, if possible. */

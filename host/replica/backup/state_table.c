@@ -262,7 +262,8 @@ const struct state_entry state_table[] = {
      .contents = "Ties the directory to its backups, so that a new recorder "
                  "cannot overwrite them"},
     {"backup-time", SYNC_NEVER, COPY_NEVER,
-     .contents = "The time of the last backup"},
+     .contents = "The times of the last backup, and of the last one before "
+                 "a restore"},
     {.path = NULL, .phase = COPY_FIRST}};
 /* clang-format on */
 
