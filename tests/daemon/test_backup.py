@@ -347,7 +347,8 @@ def keeps_a_backup_that_is_newer_than_the_source(node):
     def record_now(*numbers):
         server = Influx(node, "--post", "t", preload=compile_library(INSTANT_SYNC))
         for i in numbers:
-            assert server.write(f"m,id=d{i} v={i}i\n").status == 204
+            late_s = int(time.time()) - 5 * 3600
+            assert server.write(f"m,id=d{i} v={i}i {late_s}\n").status == 204
             server.write(
                 f"v\n{i}\n", "/api/v1/streams/t/samples", {"Content-Type": "text/csv"}
             )
@@ -375,15 +376,22 @@ def keeps_a_backup_that_is_newer_than_the_source(node):
         go_back()
         record_now(3, 4, 5)
         said = back_up(node, status=1)
-        assert re.findall(r"archive/(.): .* lacks 2 of", said) == ["m", "t"], said
+        assert re.findall(r"archive/(.): .* at least 2 of", said) == ["m", "t"], said
     # A backup without such rows is updated, and the other one stays protected.
     qres("backup", node.state, same)
+    next_second()
+    (node.state / "backup-id").chmod(0o600)  # like another copy
     qres("backup", node.state, same)
     assert back_up(node, status=1) == said
     assert files(newer) == before
-    qres("restore", node.state, newer, "--from", re.search("--from (.*)`", said)[1])
+    advice = re.search("`(qres restore .*)`", said)[1]
+    assert run_program(*advice.split()).returncode == 0
     back_up(node)
     assert contents(newer) == (list(range(6)),) * 2
+    # Moving a directory that knows the backup does not make a delete suspect.
+    qres("query", node.state, "--influxql", "DELETE FROM m")
+    next_second()
+    qres("backup", shutil.copytree(node.state, node.folder / "moved"), newer)
 
 
 def read_errors_cost_no_other_data(node):

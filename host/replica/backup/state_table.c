@@ -262,8 +262,7 @@ const struct state_entry state_table[] = {
      .contents = "Ties the directory to its backups, so that a new recorder "
                  "cannot overwrite them"},
     {"backup-time", SYNC_NEVER, COPY_NEVER,
-     .contents = "The times of the last backup, and of the last one before "
-                 "a restore"},
+     .contents = "The times of the last backup and of restores"},
     {.path = NULL, .phase = COPY_FIRST}};
 /* clang-format on */
 
