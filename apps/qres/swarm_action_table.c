@@ -178,8 +178,8 @@ static const struct cli_option action_options[] = {
      "no limit with 64 bits)",
      FIELD(range), ACTION(CREATE), 0, OPTION_TEXT},
     {"microcontrollers", NULL, NULL,
-     "fit members with 64 KB of RAM, by using at most 512 coefficients and "
-     "steps of at least 30 s",
+     "fit members with 64 KB of RAM, by using at most 512 coefficients and, "
+     "by default, steps of at least 30 s",
      FIELD(microcontrollers), ACTION(CREATE), 0, OPTION_FLAG},
     {"nodes", "N", NULL,
      "number of nodes, from 1 to 1000, or from 3 to 16 with --neighbours "

@@ -473,7 +473,7 @@ const struct setting_key setting_keys[] = {
      .is_quiet = true,
      .help = "send no notifications for rows that arrive this long after their "
              "timestamps, unless they are a known device's batch or backlog; "
-             "rules still report rows of the last day to ntfy, e-mail and "
+             "rules still report at least the last day to ntfy, e-mail and "
              "webhooks; off sends all",
      .details = "The units are s, m, h and d. See "
                 "[Late rows](../guides/alerting.md#late-rows)."},
