@@ -401,7 +401,8 @@ qres_uplink_piece_(qres_uplink *up, uint8_t *packet, uint16_t room,
         packet[0] = 0;
         packet[1] = (uint8_t)(flags + (up->piece_count++ & 63u));
     }
-    for (unsigned i = header_size; i < size; i++) {
+    /* Without the second bound, GCC warns of an overflow at -O3. */
+    for (unsigned i = header_size; i < size && i < QRES_UPLINK_ROOM; i++) {
         packet[i] = up->message[at++];
     }
     up->message_at = (uint16_t)at;
