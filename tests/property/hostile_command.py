@@ -10,6 +10,7 @@ the peak of the process, limited to 64 MB for hostile files.
 """
 
 import math
+import os
 import random
 import resource
 import subprocess
@@ -314,6 +315,9 @@ def stream_peak(qres, options, piece, times, out):
 
 
 def test_stream(qres, count, folder, tap):
+    # AddressSanitizer would otherwise keep up to 256 MB of freed memory.
+    os.environ["ASAN_OPTIONS"] = (os.environ.get("ASAN_OPTIONS", "")
+                                  + ":quarantine_size_mb=0")
     piece, out = str(folder / "piece"), str(folder / "stream.qres")
     csv = make_csv(60000, 9).split(b"\n", 1)[1]
     raw = random.Random(5).randbytes(1 << 17) + bytes(7 << 17)
