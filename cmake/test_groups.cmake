@@ -50,6 +50,12 @@ endif()
 set(test_environment CMOCKA_MESSAGE_OUTPUT=TAP TMPDIR=${scratch}
     QRES_BUILD=${PROJECT_BINARY_DIR} UBSAN_OPTIONS=print_stacktrace=1
     LANG=C.UTF-8 TZ=UTC PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1)
+# A killed process can damage a file of counts, and libgcov would then report
+# that on the stderr of every later program.
+if(CMAKE_C_FLAGS MATCHES --coverage)
+  list(APPEND test_environment
+       GCOV_ERROR_FILE=${PROJECT_BINARY_DIR}/gcov-errors.log)
+endif()
 # For tests that run the machine's compiler.
 set(test_werror $<OR:$<BOOL:${QRES_WERROR}>,$<BOOL:${QRES_REQUIRE_ALL}>>)
 list(APPEND test_environment QRES_WERROR=$<${test_werror}:-Werror>)

@@ -43,12 +43,20 @@ void *__wrap_calloc(size_t count, size_t size);
 void *__real_realloc(void *before, size_t size);
 void *__wrap_realloc(void *before, size_t size);
 
+/* libgcov allocates at exit, and does not check the result. */
+static void stop_failing(void) {
+    (void)unsetenv("FAULTY_MEMORY");
+}
+
 static int is_there(void) {
     static atomic_uint asked;
     const char *number = getenv("FAULTY_MEMORY");
+    unsigned count = atomic_fetch_add(&asked, 1) + 1;
 
-    if (number == NULL ||
-        atomic_fetch_add(&asked, 1) + 1 != strtoul(number, NULL, 10)) {
+    if (count == 1) {
+        (void)atexit(stop_failing);
+    }
+    if (number == NULL || count != strtoul(number, NULL, 10)) {
         return 1;
     }
     errno = ENOMEM;

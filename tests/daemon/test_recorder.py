@@ -1182,7 +1182,8 @@ def stays_small(node: Node) -> None:
     node.wait_for(lambda: [row["rows_safe"] for row in node.status().get("streams", ())]
                   == [3000] * streams)
     memory = Path(f"/proc/{process.pid}/smaps_rollup")
-    is_watched = b"__asan_init" in (BUILD / "qresd").read_bytes()
+    program = (BUILD / "qresd").read_bytes()
+    is_watched = b"__asan_init" in program or b"__gcov" in program
     if memory.exists() and not is_watched:
         def anonymous_kb() -> int:
             return int(memory.read_text().split("Anonymous:")[1].split()[0])

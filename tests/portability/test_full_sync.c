@@ -66,5 +66,6 @@ int main(void) {
         printf("%sok %zu - %s\n", is_ok ? "" : "not ", i + 1, current->name);
         has_failed |= !is_ok;
     }
+    current = cases; /* libgcov calls fcntl at exit */
     return has_failed;
 }

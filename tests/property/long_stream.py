@@ -38,6 +38,7 @@ class Test:
         program = Path(qres).read_bytes()
         self.measured = b"__asan_init" not in program and \
             b"__gcov" not in program
+        self.reads_counts = b"__gcov" in program  # its own, at exit
         self.done = self.bad = 0
 
     def row(self, good, name):
@@ -129,8 +130,9 @@ def main():
                      f"{LIMIT >> 20} MB of memory")
             test.row(back, f"{case}: decompressed data matches the input")
             test.row(good, f"{case}: cat returns 100 rows from the middle")
-            test.row(read < READ_MAX and read < max(size // 4, 200000),
-                     f"{case}: cat reads {read} of {size} bytes")
+            if not test.reads_counts:
+                test.row(read < READ_MAX and read < max(size // 4, 200000),
+                         f"{case}: cat reads {read} of {size} bytes")
     if "--results" in words:
         with open(words[words.index("--results") + 1], "w") as out:
             out.write(INTRODUCTION)

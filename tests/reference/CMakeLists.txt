@@ -47,6 +47,11 @@ if(TARGET qres AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
   qres_test(reference.series GROUP extended
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_series.py
             $<TARGET_FILE:qres> ${recorder})
+endif()
+
+# These link the library without the flags of the build.
+if(TARGET qres AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE
+   AND NOT CMAKE_C_FLAGS MATCHES --coverage)
   qres_test(reference.trees GROUP extended
     COMMAND ${Python3_EXECUTABLE} -B tests/reference/reference_trees.py
             ${CMAKE_C_COMPILER} $<TARGET_FILE:libqres>)
