@@ -43,9 +43,11 @@ void *__wrap_calloc(size_t count, size_t size);
 void *__real_realloc(void *before, size_t size);
 void *__wrap_realloc(void *before, size_t size);
 
+static atomic_bool is_exiting;
+
 /* libgcov allocates at exit, and does not check the result. */
 static void stop_failing(void) {
-    (void)unsetenv("FAULTY_MEMORY");
+    is_exiting = 1;
 }
 
 static int is_there(void) {
@@ -56,7 +58,7 @@ static int is_there(void) {
     if (count == 1) {
         (void)atexit(stop_failing);
     }
-    if (number == NULL || count != strtoul(number, NULL, 10)) {
+    if (number == NULL || is_exiting || count != strtoul(number, NULL, 10)) {
         return 1;
     }
     errno = ENOMEM;
