@@ -37,7 +37,8 @@ class Trial:
             "PATH": f"{BUILD}:{os.environ['PATH']}", "PYTHONPATH": str(PACKAGE),
             "FLWR_TELEMETRY_ENABLED": "0", "FLWR_HOME": str(directory),
             **{name: value for name, value in os.environ.items()
-               if "SAN_" in name or name == "PYTHONPYCACHEPREFIX"}}
+               if "SAN_" in name
+               or name in ("PYTHONPYCACHEPREFIX", "GCOV_ERROR_FILE")}}
 
     def call(self, *words: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(words, cwd=self.directory, env=self.environment,
