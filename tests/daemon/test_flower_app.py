@@ -15,7 +15,7 @@ import shutil
 import signal
 import subprocess
 import sys
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 import numpy as np
@@ -113,7 +113,8 @@ def sampled_fedprox_continues_after_a_kill(trial: Trial) -> None:
     wait_until(lambda: len(find_sample(trial, 4)) == 2, "round 4")
     for pid, name in trial.processes().items():
         if name == "qresd":
-            os.kill(pid, signal.SIGKILL)
+            with suppress(ProcessLookupError):  # `run` stops the others itself
+                os.kill(pid, signal.SIGKILL)
     trial.finish(3)
     for path in trial.directory.glob("began-*-[123]"):
         os.utime(path, (0, 0))
