@@ -6,6 +6,7 @@ Usage: test_python_steps.py BUILD [CASE...]. Prints TAP.
 
 from __future__ import annotations
 
+import re
 import subprocess
 import sys
 from contextlib import ExitStack
@@ -252,14 +253,21 @@ def loop_outlasts_a_killed_recorder(trial: Trial) -> None:
         machines.recorders[1].kill()
         machines.recorders[1].wait()
         (trial.directory / "killed").touch()
-        machines.await_output(1, "the recorder is unavailable: Connection refused")
-        machines.await_output(0, "node 2 is unreachable")
+
+        # On a busy machine, the other steps can also be slow enough for a notice.
+        def since_pause(member: int) -> str:
+            return machines.output(member).partition("pausing")[2]
+
+        wait_until(lambda: "node 2 is unreachable" in since_pause(0)
+                   and "recorder is unavailable: Connection refused" in since_pause(1),
+                   "the notices of the outage")
         machines.start_recorder(1)
         assert machines.finish() == ["3.0"] * 2
-        for member in 0, 1:
-            assert "timed out" in machines.output(member)
-            assert machines.output(member).count("Notice: training resumes") == 1
-        assert machines.output(1).count("recorder is unavailable") == 1
+        for output in map(since_pause, (0, 1)):
+            assert "timed out" in output
+            resumed = re.findall("Notice: training resumes .* with 1 applied", output)
+            assert len(resumed) == 1, output
+        assert since_pause(1).count("recorder is unavailable") == 1
 
 
 def slow_member_is_named_once(trial: Trial) -> None:
