@@ -120,7 +120,8 @@ if(hosted AND NOT CMAKE_CROSSCOMPILING)
     target_link_libraries(test_signer PRIVATE qres_flags)
     file(GLOB unit_tests CONFIGURE_DEPENDS tests/unit/test_*.c)
     if(NOT TARGET qres_host_fleet) # without libsodium
-      list(FILTER unit_tests EXCLUDE REGEX "/test_(link|masking|member|proof)[^/]*$")
+      list(FILTER unit_tests EXCLUDE REGEX
+           "/test_(estimate|link|masking|member|proof)[^/]*$")
     endif()
     if(NOT TARGET qresd)
       list(FILTER unit_tests EXCLUDE REGEX "/test_(host_recorder[^/]*|os_child.c)$")

@@ -5,6 +5,8 @@
  */
 #include "swarm_run.h"
 
+#ifdef QRES_HAVE_SODIUM
+
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -196,3 +198,5 @@ void trial_stop_scripts(struct trial *trial) {
     }
     trial_relay_output(trial, 0);
 }
+
+#endif

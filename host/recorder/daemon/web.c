@@ -531,6 +531,11 @@ void web_log_line(void *context, char *line) {
 
 #else
 
+void web_hide_tokens(const struct web *web, char *text) {
+    (void)web;
+    (void)text;
+}
+
 void web_log_line(void *context, char *line) {
     (void)context;
     news("%s", line);
