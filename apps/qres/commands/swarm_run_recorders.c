@@ -5,6 +5,8 @@
  */
 #include "swarm_run.h"
 
+#ifdef QRES_HAVE_SODIUM
+
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -261,3 +263,5 @@ void trial_stop_recorders(struct trial *trial) {
         process_tree_wait(&trial->members[i].recorder);
     }
 }
+
+#endif

@@ -5,6 +5,8 @@
  */
 #include "swarm_run.h"
 
+#ifdef QRES_HAVE_SODIUM
+
 #include <errno.h>
 
 #include "base_platform.h"
@@ -119,3 +121,5 @@ enum exit_code trial_save_model(const struct trial *trial,
     }
     return code;
 }
+
+#endif

@@ -8,8 +8,21 @@
  * a slow disk does not delay a change. Until a clean stop, the file also names
  * the machine's boot, which reveals a power failure before that sync.
  */
+#include "base_platform.h"
 #include "hook.h"
 #include "recorder_node.h"
+
+bool boot_id_read(uint8_t id[BOOT_ID_SIZE]) {
+    int file = platform_open("/proc/sys/kernel/random/boot_id", PLATFORM_READ);
+    bool is_known;
+
+    if (file < 0) {
+        return false;
+    }
+    is_known = platform_read_at(file, id, BOOT_ID_SIZE, 0) == BOOT_ID_SIZE;
+    (void)platform_close(file);
+    return is_known;
+}
 
 #ifdef QRES_HAVE_SODIUM
 
@@ -25,18 +38,6 @@
 #define DELIVERY_MS 1000 /* allowed for a response to leave the process */
 
 enum { MARKED_SIZE = SUBMISSION_RECORD_SIZE + BOOT_ID_SIZE + 4 };
-
-bool boot_id_read(uint8_t id[BOOT_ID_SIZE]) {
-    int file = platform_open("/proc/sys/kernel/random/boot_id", PLATFORM_READ);
-    bool is_known;
-
-    if (file < 0) {
-        return false;
-    }
-    is_known = platform_read_at(file, id, BOOT_ID_SIZE, 0) == BOOT_ID_SIZE;
-    (void)platform_close(file);
-    return is_known;
-}
 
 static void report_unstored(struct submission_store *store) {
     if (!store->is_failing) {
