@@ -21,6 +21,8 @@ set_tests_properties(consumer PROPERTIES FIXTURES_REQUIRED installed)
 qres_test(consumer.build GROUP packages COMMAND
   ${CMAKE_CURRENT_SOURCE_DIR}/test_build.sh ${CMAKE_COMMAND}
   ${PROJECT_BINARY_DIR})
+qres_test(long.optional_libraries LABELS long:symbols COMMAND
+  ${CMAKE_CURRENT_SOURCE_DIR}/test_optional_libraries.sh ${CMAKE_COMMAND})
 
 # Programs that were built on a released version, built again.
 qres_test(compat.clients GROUP main
