@@ -22,6 +22,12 @@ if(TARGET qresd)
     qres_test(compat.created_swarm GROUP extended COMMAND ${Python3_EXECUTABLE}
       ${here}/test_released_state.py ${PROJECT_BINARY_DIR} created_swarm_0_6
       private_sums_0_6)
+    qres_test(compat.extended_swarm GROUP extended COMMAND ${Python3_EXECUTABLE}
+      ${here}/test_released_state.py ${PROJECT_BINARY_DIR} exact_swarm_0_7
+      masked_swarm_0_7 four_bit_swarm_0_7)
+    qres_test(compat.recorder_alerts GROUP extended COMMAND ${Python3_EXECUTABLE}
+      ${here}/test_released_state.py ${PROJECT_BINARY_DIR} crashed_recorder_0_7
+      backup_0_7 offline_alerts_0_7 grouped_outage_0_7 partial_return_0_7)
   endif()
   qres_test(compat.state GROUP main COMMAND ${Python3_EXECUTABLE}
     ${here}/test_released_state.py ${PROJECT_BINARY_DIR} ${cases})
@@ -32,6 +38,8 @@ if(TARGET qresd)
   if(mosquitto AND http_server AND curl)
     qres_test(compat.queue GROUP peers COMMAND ${Python3_EXECUTABLE}
       ${here}/test_released_queue.py ${PROJECT_BINARY_DIR})
+    qres_test(compat.recorder_entities GROUP peers COMMAND ${Python3_EXECUTABLE}
+      ${here}/test_released_entities.py ${PROJECT_BINARY_DIR})
   endif()
 endif()
 if(TARGET qresd AND sodium AND http_server)

@@ -45,13 +45,13 @@ def sign(private, message):
     return out.raw
 
 
-def rekey(blank, contact_port, authority_seed=None):
+def rekey(blank, contact_port, authority_seed=None, secret=None):
     """The join file and its new swarm ID. Its loopback contact gets the port.
 
     Join files of one swarm require the same 32 bytes as `authority_seed`.
     """
     sodium = load_sodium()
-    secret, link = os.urandom(32), ctypes.create_string_buffer(32)
+    secret, link = secret or os.urandom(32), ctypes.create_string_buffer(32)
     sodium.crypto_scalarmult_base(link, derive_key("qres/1/key/link", secret))
     policy = bytearray(blank[40:216])
     certificate = bytearray(blank[216:440])

@@ -20,8 +20,8 @@ from committee_keys import LOOPBACK, update_copy, update_trailer
 from features_0_4 import write_private
 from join_keys import blake3
 from recorder_group import RecorderGroup
-from site_0_4 import HANG_LIMIT_S, free_ports, unpack, wait_until
-from site_0_6 import STORED, expect, load
+from site_0_4 import HANG_LIMIT_S, free_ports, load, unpack, wait_until
+from site_0_6 import STORED, expect
 from swarms_0_5 import assert_close
 from vector_swarm import MODEL, Swarm
 
@@ -34,31 +34,34 @@ def address(port):
     return LOOPBACK + struct.pack(">H", port)
 
 
+def public_secret(join):
+    return blake3(b"public test key of member " + join[320:328])
+
+
 def complete_join_file(blank, port):
     """Inserts the secret and the contact's port (spec/join_file.md)."""
     if blank[4] == 4:  # it wraps another version
         inner = complete_join_file(blank[12:-4], port)
         return update_trailer(blank, blank[:12] + inner + blank[-4:])
-    secret = blake3(b"public test key of member " + blank[320:328])
     rest = blank[40:].replace(address(BLANK_PORT), address(port))
     rest = rest.replace(b"localhost:%d" % BLANK_PORT, b"localhost:%d" % port)
-    return update_trailer(blank, blank[:8] + secret + rest)
+    return update_trailer(blank, blank[:8] + public_secret(blank) + rest)
 
 
 class CreatedSwarm(Swarm):
     """The swarm in swarms/NAME, five minutes after its members were killed."""
 
-    def __init__(self, build, work, name):
+    def __init__(self, build, work, name, stored=STORED / "swarms"):
         RecorderGroup.__init__(self, build, work)
         self.skip_syncs()
-        self.name, self.made = name, load("swarms/made.json")[name]
+        self.name, self.made = name, load("made.json", stored)[name]
         self.numbers = range(1, len(self.made["ports"]) + 1)
         self.udp, self.http = free_ports(len(self.numbers)), {}
         now_s = self.made["killed"] + 300
         self.environment["QRES_CLOCK"] = f"{int(time.time())},{now_s},1"
-        unpack(STORED / f"swarms/{name}/states.tar.xz", work)
+        unpack(stored / f"{name}/states.tar.xz", work)
         for number in self.numbers:
-            blank = (STORED / f"swarms/{name}/node-{number:02}.blank").read_bytes()
+            blank = (stored / f"{name}/node-{number:02}.blank").read_bytes()
             write_private(work / f"{name}-{number}.join",
                           complete_join_file(blank, self.udp[0]))
         for path in work.glob(f"{name}-*/swarm/*/model.[01]"):

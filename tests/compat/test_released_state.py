@@ -4,7 +4,7 @@
 Usage: test_released_state.py BUILD [CASE...]. Prints TAP. test_released.py checks
 the rows that the stored archives contain; these cases check that they survive.
 The cases of release 0.3 are here, and later ones in modules named for their release.
-Cases that start a whole swarm run only if they are named.
+Cases that start a whole swarm, and other slow ones, run only if they are named.
 """
 
 import json
@@ -19,11 +19,15 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import archive_0_4
 import archive_0_5
 import archive_0_6
+import archive_0_7
 import features_0_4
 import features_0_5
 import features_0_6
+import merges_0_7
+import outages_0_7
 import swarms_0_5
 import swarms_0_6
+import swarms_0_7
 import tap
 from released_recorder import (
     STORED,
@@ -139,12 +143,14 @@ def event_log(work):
 
 
 def main():
-    slow = (*features_0_4.SLOW_CASES, *swarms_0_5.CASES, *swarms_0_6.SLOW_CASES)
+    slow = (*features_0_4.SLOW_CASES, *swarms_0_5.CASES, *swarms_0_6.SLOW_CASES,
+            *archive_0_7.SLOW_CASES, *outages_0_7.CASES, *swarms_0_7.SLOW_CASES)
     # The name of a case ends like that of its module, as in backup_0_4.
     later = [(case.__name__ + case.__module__[-4:], partial(case, BUILD))
              for case in (*archive_0_5.CASES, *archive_0_4.CASES, *features_0_5.CASES,
                           *features_0_4.CASES, *archive_0_6.CASES, *features_0_6.CASES,
-                          *swarms_0_6.CASES, *(slow if sys.argv[2:] else ()))]
+                          *swarms_0_6.CASES, *archive_0_7.CASES, *merges_0_7.CASES,
+                          *swarms_0_7.CASES, *(slow if sys.argv[2:] else ()))]
     return tap.run([crashed_recorder, *later, member, neighbour, event_log, settings],
                    sys.argv[2:], fixture=tap.temporary_directory, parallel=6)
 
