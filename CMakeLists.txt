@@ -7,7 +7,7 @@
 # In another project, by add_subdirectory or FetchContent, there are the
 # libraries alone, as qres::qres and qres::shared, unless more is asked for.
 cmake_minimum_required(VERSION 3.20)
-project(qres VERSION 0.7.0 LANGUAGES C
+project(qres VERSION 0.8.0 LANGUAGES C
         DESCRIPTION "Deterministic telemetry compression")
 
 if(CMAKE_SOURCE_DIR STREQUAL PROJECT_SOURCE_DIR)

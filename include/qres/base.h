@@ -19,8 +19,8 @@ extern "C" {
 #endif
 
 /* Library version, for #if: major * 10000 + minor * 100 + patch. */
-#define QRES_VERSION      700
-#define QRES_VERSION_TEXT "0.7.0"
+#define QRES_VERSION      800
+#define QRES_VERSION_TEXT "0.8.0"
 
 /* QRES_API exports a symbol; QRES_MUST_CHECK warns if a result is ignored. */
 #if defined(__GNUC__) || defined(__clang__)
