@@ -23,15 +23,22 @@ sim_test(packing)
 sim_test(signatures)
 
 if(TARGET qres_host_masking) # as for sim/committee
+  file(GLOB trial_sources CONFIGURE_DEPENDS trial/*.c)
+  add_library(fault_trial STATIC ${trial_sources})
+  target_compile_definitions(fault_trial PRIVATE
+    $<$<BOOL:${QRES_CHECKED}>:QRES_CHECKED>)
+  target_link_libraries(fault_trial PUBLIC qres_simulator PRIVATE qres_flags)
+
   add_executable(committee_trials committee_trials.c)
-  target_link_libraries(committee_trials PRIVATE qres_simulator qres_flags)
+  target_link_libraries(committee_trials PRIVATE fault_trial qres_flags)
   qres_test(sim.committee_trials GROUP main COMMAND committee_trials 0 45)
   qres_test(long.committee_trials LABELS long:training
     COMMAND committee_trials 0 1000)
   sim_test(committee_recovery)
+  target_link_libraries(test_committee_recovery PRIVATE fault_trial)
 
   add_executable(masked_trials masked_trials.c)
-  target_link_libraries(masked_trials PRIVATE qres_simulator qres_flags)
+  target_link_libraries(masked_trials PRIVATE fault_trial qres_flags)
   qres_test(sim.masked_trials GROUP main COMMAND masked_trials 0 45)
   qres_test(long.masked_trials LABELS long:training
     COMMAND masked_trials 0 3000)
@@ -48,7 +55,7 @@ if(TARGET qres_host_masking) # as for sim/committee
       ${CMAKE_CURRENT_BINARY_DIR}/without_${name}.c)
     target_include_directories(masked_without_${name} PRIVATE
       ${PROJECT_SOURCE_DIR}/core/swarm)
-    target_link_libraries(masked_without_${name} PRIVATE qres_simulator)
+    target_link_libraries(masked_without_${name} PRIVATE fault_trial)
     qres_test(sim.masked_without_${name} GROUP slow
       COMMAND masked_without_${name} 0 300)
     set_tests_properties(sim.masked_without_${name} PROPERTIES

@@ -6,7 +6,7 @@
  */
 #include <stdlib.h>
 
-#include "committee/fault_trial.h"
+#include "trial/fault_trial.h"
 
 int main(int argc, char **argv) {
     uint32_t seed = argc > 1 ? (uint32_t)strtoul(argv[1], NULL, 10) : 0;

@@ -9,7 +9,7 @@
  */
 #include <stdlib.h>
 
-#include "committee/fault_trial.h"
+#include "trial/fault_trial.h"
 
 struct tally {
     uint32_t runs;

@@ -6,7 +6,7 @@
  */
 #include "rows.h"
 
-#include "committee/fault_trial.h"
+#include "trial/fault_trial.h"
 
 enum { EVERYONE = 0xff, LAST_STEP = 60 };
 

@@ -1,7 +1,7 @@
 /*
  * trial_run.c: the hosts, trainers and network of a trial.
  *
- * Simulator. Hosts and faults advance once per tick; datagrams arrive between
+ * Tests. Hosts and faults advance once per tick; datagrams arrive between
  * ticks, in the order of their arrival times.
  */
 #include <stdlib.h>

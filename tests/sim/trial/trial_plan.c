@@ -1,7 +1,7 @@
 /*
  * trial_plan.c: draws the swarm and the faults of a trial from a seed.
  *
- * Simulator.
+ * Tests.
  */
 #include "qres/fix.h"
 #include "trial_masks.h"

@@ -1,7 +1,7 @@
 /*
  * trial_elimination.c: finds what a view determines about one other member.
  *
- * Simulator. Spec: spec/masked_groups.md 7.
+ * Tests. Spec: spec/masked_groups.md 7.
  *
  * Sparse Gaussian elimination modulo a prime. The unknowns of the victim have
  * the lowest columns, so the equations determine a function of those alone if

@@ -2,7 +2,7 @@
  * fault_trial.h: runs a committee swarm through a list of faults, and audits
  * its models.
  *
- * Simulator. Spec: spec/committee.md 4.
+ * Tests. Spec: spec/committee.md 4.
  *
  * Unlike the scenarios of committee_swarm.h, a trial has no Noise links and no
  * attackers. It is cheap enough to run a thousand seeds. Times are in ticks of

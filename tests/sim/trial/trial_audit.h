@@ -1,7 +1,7 @@
 /*
  * trial_audit.h: checks the models of a trial by their coefficients.
  *
- * Simulator. Spec: spec/committee.md 4.
+ * Tests. Spec: spec/committee.md 4.
  *
  * Change i moves only coefficient i, and there is no momentum. A model's
  * coefficients therefore show which changes it contains, whatever the protocol

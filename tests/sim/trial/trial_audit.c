@@ -1,7 +1,7 @@
 /*
  * trial_audit.c: checks the models of a trial by their coefficients.
  *
- * Simulator. Spec: spec/committee.md 4.
+ * Tests. Spec: spec/committee.md 4.
  */
 #include "trial_masks.h"
 

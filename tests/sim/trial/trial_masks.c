@@ -1,7 +1,7 @@
 /*
  * trial_masks.c: the changes and pads of a masked trial, and their equations.
  *
- * Simulator. Spec: spec/masked_groups.md 4 to 6, and spec/committee.md 5 for
+ * Tests. Spec: spec/masked_groups.md 4 to 6, and spec/committee.md 5 for
  * the offsets.
  */
 #include "trial_masks.h"

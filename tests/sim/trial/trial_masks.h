@@ -1,7 +1,7 @@
 /*
  * trial_masks.h: records what each member of a masked trial can know.
  *
- * Simulator. Spec: spec/masked_groups.md 4 to 7.
+ * Tests. Spec: spec/masked_groups.md 4 to 7.
  *
  * Each upload and result is a linear equation in changes and pads, which is
  * checked against its bytes. All lanes have the same equations, so a symbol
