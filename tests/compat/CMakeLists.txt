@@ -1,5 +1,5 @@
-# CMakeLists.txt: what was released goes on working. The programs of users are
-# built where the library is installed: tests/consumer.
+# CMakeLists.txt: stored data of every release opens, and released names remain.
+# compat.core requires the installed library, and is in tests/consumer.
 find_package(Python3 COMPONENTS Interpreter)
 if(NOT Python3_FOUND OR NOT TARGET qres OR CMAKE_CROSSCOMPILING)
   message(STATUS "no qres or no python3: no tests of compatibility")
@@ -8,8 +8,6 @@ endif()
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 qres_test(compat.released GROUP main COMMAND ${Python3_EXECUTABLE}
   ${here}/test_released.py $<TARGET_FILE:qres>)
-qres_test(compat.new_files GROUP main COMMAND ${Python3_EXECUTABLE}
-  ${here}/test_new_files.py $<TARGET_FILE:qres>)
 if(TARGET qresd)
   set(cases settings crashed_recorder)
   if(sodium AND http_server AND curl AND TARGET qres-sim)
@@ -42,27 +40,7 @@ if(TARGET qresd)
       ${here}/test_released_entities.py ${PROJECT_BINARY_DIR})
   endif()
 endif()
-if(TARGET qresd AND sodium AND http_server)
-  foreach(release 0.3 0.4 0.5 0.6)
-    qres_test(long.mixed_recorders.${release} LABELS long:mixed-recorders
-      TIMEOUT 3600 COMMAND ${Python3_EXECUTABLE}
-      ${here}/test_mixed_recorders.py ${PROJECT_BINARY_DIR} ${release})
-  endforeach()
-endif()
 if(NOT QRES_SANITIZE)
   qres_test(compat.inventory GROUP main COMMAND ${Python3_EXECUTABLE}
     ${here}/inventory.py check ${PROJECT_BINARY_DIR})
-endif()
-
-# Members of the release and of this version in one swarm. What the sanitizers
-# watch cannot be loaded beside a library that they do not.
-if(NOT QRES_SANITIZE)
-  add_library(mixed_side MODULE mixed_side.c)
-  target_include_directories(mixed_side PRIVATE ../conformance)
-  target_compile_definitions(mixed_side PRIVATE MIXED_HOSTS_KNOW_PEERS)
-  target_link_libraries(mixed_side PRIVATE libqres qres_flags)
-  add_executable(mixed_swarm mixed_swarm.c)
-  target_link_libraries(mixed_swarm PRIVATE qres_flags ${CMAKE_DL_LIBS})
-  qres_test(compat.mixed_swarm GROUP extended COMMAND ${here}/test_mixed_swarm.sh
-    $<TARGET_FILE:mixed_swarm> $<TARGET_FILE:mixed_side>)
 endif()

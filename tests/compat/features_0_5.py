@@ -95,7 +95,7 @@ def queued_rule_events(build, work):
 def stream_links(build, work):
     """With the link files of 0.5, its datagrams yield the same rows through a storm.
 
-    client_stream_link.c checks the heartbeat intervals of these links.
+    read_released.c checks the heartbeat intervals of these links.
     """
     streams = load("predictive/streams.json.gz")
     with Receiver(build, work, STORED / "predictive/links") as site:

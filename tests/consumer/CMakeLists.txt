@@ -24,7 +24,6 @@ qres_test(consumer.build GROUP packages COMMAND
 qres_test(long.optional_libraries LABELS long:symbols COMMAND
   ${CMAKE_CURRENT_SOURCE_DIR}/test_optional_libraries.sh ${CMAKE_COMMAND})
 
-# Programs that were built on a released version, built again.
-qres_test(compat.clients GROUP main
-  COMMAND ${PROJECT_SOURCE_DIR}/tests/compat/test_clients.sh ${installed})
-set_tests_properties(compat.clients PROPERTIES FIXTURES_REQUIRED installed)
+qres_test(compat.core GROUP main
+  COMMAND ${PROJECT_SOURCE_DIR}/tests/compat/test_released_core.sh ${installed})
+set_tests_properties(compat.core PROPERTIES FIXTURES_REQUIRED installed)

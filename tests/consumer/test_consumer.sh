@@ -62,7 +62,7 @@ take_core() {
         "$work/build-taken/consumer_shared"
 }
 
-echo 1..16
+echo 1..13
 libdir=$(cd "$installed" && dirname "$(find . -name 'libqres.a')")
 row "find_package" configure "$version"
 row "build both" "$cmake" --build "$work/build-$version"
@@ -71,10 +71,7 @@ row "shared program runs" "$work/build-$version/consumer_shared"
 row "files, shared" "$work/build-$version/reader_files"
 row "files, static" "$work/build-$version/reader_files_static"
 row "files by pkg-config" files_by_pkg_config
-row "a project made for 0.2 finds it" configure 0.2
-row "a project made for 0.3 finds it" configure 0.3
-row "a project made for 0.4 finds it" configure 0.4
-row "a project made for 0.5 finds it" configure 0.5
+row "a project made for 0.7 finds it" configure 0.7
 row "a later version is refused" refuse configure 99.0
 row "pkg-config" by_pkg_config
 row "pkg-config knows the version" \

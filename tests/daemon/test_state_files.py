@@ -390,7 +390,6 @@ def fixture_rejects_an_unlisted_file(node):
 
 
 def guard_stays_and_stops_older_releases(node):
-    """test_mixed_recorders.py runs the real releases against it."""
     guard = node.state / GUARD
     assert node.record(f"m,z=a v=1 {T0}000000000\n", *QUIET) == 0
     current = b"QRESWAL\3" + bytes(12) + bytes.fromhex("121a80c4")

@@ -191,7 +191,7 @@ def programs_use_the_installed_libraries(here):
         output_of("examples/scan_files.c", r".\*.qres", "T (degC)", 10) == b"449 rows"
     )
     assert (
-        output_of("tests/compat/client_tables.c", f"Z:{RELEASED}/0.3/stored", ".")
+        output_of("tests/windows/use_files_library.c", f"Z:{RELEASED}/0.3/stored", ".")
         == b"day 88215, text 118766, rows 4, sensors 6"
     )
 

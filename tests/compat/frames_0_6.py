@@ -1,7 +1,7 @@
-"""client_chosen_times.py: a program written for the Python package of release 0.6.
+"""frames_0_6.py: reads the data that the Python package of release 0.6 stored.
 
-Usage: python client_chosen_times.py. Prints TAP. Requires pandas, pyarrow, polars and
-duckdb. 0.6 wrote the values below, and the frames of client_typed_frames.py, to
+Usage: python frames_0_6.py. Prints TAP. Requires pandas, pyarrow, polars and
+duckdb. 0.6 wrote the values below, and the frames of frames_0_4.py, to
 released/0.6/stored/python.
 """
 
@@ -21,7 +21,7 @@ import polars as pl
 import pyarrow.parquet as pq
 import qres
 import tap
-from client_typed_frames import COUNT, FRAMES, ROW, WALK, check_pandas
+from frames_0_4 import COUNT, FRAMES, ROW, WALK, check_pandas
 
 STORED = Path(__file__).resolve().parent / "released/0.6/stored/python"
 HOURS = pd.date_range("2026-01-01", periods=COUNT, freq="h", unit="us")

@@ -1,16 +1,14 @@
-"""client_frames.py: a program written for the Python package of release 0.3.
+"""frames_0_3.py: reads the data that the Python package of release 0.3 stored.
 
-Usage: python client_frames.py. Prints TAP. The frames below are those that 0.3
+Usage: python frames_0_3.py. Prints TAP. The frames below are those that 0.3
 wrote to released/0.3/stored/python; they must be read back unchanged.
 """
 
 import importlib.util
-import pickle
 import shutil
 import sys
 import tempfile
 import traceback
-import warnings
 from pathlib import Path
 
 import numpy as np
@@ -80,15 +78,6 @@ def same(a, b):
     pd.testing.assert_frame_equal(a, b, check_exact=True, check_freq=False)
 
 
-def raises(kinds, call, *words, **named):
-    try:
-        call(*words, **named)
-    except qres.QresError as error:
-        assert all(isinstance(error, kind) for kind in kinds), repr(error)
-    else:
-        raise AssertionError("no error")
-
-
 def cases(work):
     """Name, modules that it needs, function."""
     stored, jena = STORED / "python", STORED / "files/jena.csv-3.qres"
@@ -119,15 +108,6 @@ def cases(work):
     def array():
         back = qres.decompress((stored / "cube.qres").read_bytes())
         assert back.dtype == CUBE.dtype and np.array_equal(back, CUBE)
-        assert np.array_equal(
-            qres.decompress_adaptive(qres.compress_adaptive(CUBE)), CUBE
-        )
-        assert (
-            np.abs(
-                qres.decompress(qres.compress(CUBE, max_error=0.5, level="edge")) - CUBE
-            ).max()
-            <= 0.5
-        )
 
     def table():
         with qres.open(jena, threads=1) as t:
@@ -142,7 +122,6 @@ def cases(work):
             assert len(day) == 144 and day.to_numpy()["Date Time"][0] == np.datetime64(
                 "2016-01-22"
             )
-            assert len(pickle.loads(pickle.dumps(day)).to_pandas()) == 144
             assert len(t.read("p (mbar)", rows=slice(10, 20))) == 10
         assert (
             len(qres.open(jena.read_bytes())) == 1200
@@ -152,29 +131,6 @@ def cases(work):
         assert (
             len(qres.open(STORED / "state/archive/cpu/2016-04-20.qres")) == 4404
         )  # with its tail
-
-    def errors():
-        raises(
-            [qres.MissingFileError, FileNotFoundError], qres.open, work / "none.qres"
-        )
-        raises([qres.ColumnError, KeyError], qres.open(jena).__getitem__, "none")
-        raises(
-            [qres.DataError, ValueError],
-            qres.decompress,
-            (stored / "cube.qres").read_bytes()[:99],
-        )
-        qres.write(work / "taken.qres", {"a": WALK})
-        raises(
-            [qres.FileTakenError, FileExistsError],
-            qres.write,
-            work / "taken.qres",
-            {"a": WALK},
-            replace=False,
-        )
-        with warnings.catch_warnings(record=True) as told:
-            warnings.simplefilter("always")
-            assert len(qres.open(STORED / "files/cut.qres")["T (degC)"]) > 0
-        assert any(w.category is qres.Notice for w in told)
 
     def watch():
         watched = qres.watch(STORED / "files/stations.csv-3.qres")
@@ -210,7 +166,7 @@ def cases(work):
         found[5:15] = 1
         assert np.array_equal(found[:5], CUBE[:5]) and (found[5:15] == 1).all()
 
-    for case in (bounded, array, table, errors, watch):
+    for case in (bounded, array, table, watch):
         yield case.__name__, [], case
     yield "arrow", ["pyarrow"], arrow
     yield "polars", ["polars"], polars

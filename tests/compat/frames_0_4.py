@@ -1,6 +1,6 @@
-"""client_typed_frames.py: a program written for the Python package of release 0.4.
+"""frames_0_4.py: reads the data that the Python package of release 0.4 stored.
 
-Usage: python client_typed_frames.py. Prints TAP. Requires pandas, pyarrow and polars.
+Usage: python frames_0_4.py. Prints TAP. Requires pandas, pyarrow and polars.
 The frames below are those that 0.4 wrote, at each level, to released/0.4/stored/python.
 """
 

@@ -1,8 +1,8 @@
 /*
- * client_tables.c: an application that uses every function of libqres-files.
+ * use_files_library.c: calls the main functions of libqres-files.
  *
- * Tests: programs written for release 0.3 compile without a warning and print
- * the same line. Usage: client_tables released/0.3/stored EMPTY_DIRECTORY
+ * Tests: the DLL reads, writes and appends as the Linux library does.
+ * Usage: use_files_library released/0.3/stored EMPTY_DIRECTORY
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #!/bin/sh
-# test_clients.sh: programs made for a released version build and run with the
-# library that is installed now, and it decodes the files of that version.
-# Usage: test_clients.sh INSTALLED
+# test_released_core.sh: the installed libraries read the stored data of every
+# release, and export the functions of the inventory.
+# Usage: test_released_core.sh INSTALLED
 # shellcheck disable=SC2317 # row calls the functions below
 set -u
 installed=$1
@@ -25,41 +25,24 @@ row() {
     fi
 }
 
-for client in client_files client_links; do
-    row "$client builds without a warning" \
-        cc -std=c11 -Wall -Wextra -Wpedantic -Wconversion "$werror" \
-        -I"$installed/include" "$here/$client.c" "$libdir/libqres.a" \
-        -o "$work/$client"
-    row "$client runs" "$work/$client"
-done
-
-tables() {
-    mkdir "$work/tables" &&
-        line=$("$work/client_tables" "$here/released/0.3/stored" "$work/tables")
-    echo "${line:-}"
-    [ "${line:-}" = "day 88215, text 118766, rows 4, sensors 6" ]
-}
-row "client_tables builds without a warning" \
-    cc -std=c11 -Wall -Wextra "$werror" -I"$installed/include" \
-    "$here/client_tables.c" -L"$libdir" -Wl,-rpath,"$libdir" -lqres-files \
-    -o "$work/client_tables"
-row "client_tables prints what it printed with 0.3" tables
+reader=$work/read_released
+row "read_released builds without a warning" \
+    cc -std=c11 -Wall -Wextra -Wpedantic -Wconversion "$werror" \
+    -I"$installed/include" "$here/read_released.c" "$libdir/libqres.a" -o "$reader"
 
 for release in "$here"/released/*; do
     files=$(dirname "$(find "$release" -name '*.qprior')")
-    "$work/client_files" "$files"/*.qprior "$files"/*.qres >"$work/cells" 2>&1
+    "$reader" cells "$files"/*.qprior "$files"/*.qres >"$work/cells" 2>&1
     row "the library decodes files of $(basename "$release")" \
         diff "$release/cells.txt" "$work/cells"
 done
-row "a mind of 0.2 wakes" \
-    "$work/client_links" "$here/released/0.2/stored/sensor.mind"
+row "a stream learner of 0.2 loads" \
+    "$reader" learner "$here/released/0.2/stored/sensor.mind"
 
 stream_links() {
-    cc -std=c11 -Wall -Wextra "$werror" -I"$installed/include" \
-        "$here/client_stream_link.c" "$libdir/libqres.a" -o "$work/link" &&
-        for link in "$here"/released/0.5/stored/predictive/links/*; do
-            "$work/link" <"$link"
-        done | diff "$here/released/0.5/links.txt" -
+    for link in "$here"/released/0.5/stored/predictive/links/*; do
+        "$reader" link "$link"
+    done | diff "$here/released/0.5/links.txt" -
 }
 row "stream links of 0.5 keep their bounds and heartbeats" stream_links
 

@@ -1,7 +1,7 @@
-"""client_quick_frames.py: a program written for the Python package of release 0.5.
+"""frames_0_5.py: reads the data that the Python package of release 0.5 stored.
 
-Usage: python client_quick_frames.py. Prints TAP. Requires pandas, pyarrow, polars,
-duckdb and zarr. 0.5 wrote the values below, and the frames of client_typed_frames.py,
+Usage: python frames_0_5.py. Prints TAP. Requires pandas, pyarrow, polars,
+duckdb and zarr. 0.5 wrote the values below, and the frames of frames_0_4.py,
 to released/0.5/stored/python.
 """
 
@@ -18,7 +18,7 @@ import polars as pl
 import qres
 import tap
 import zarr
-from client_typed_frames import FRAMES, ROW, WALK, WORDS, check_polars
+from frames_0_4 import FRAMES, ROW, WALK, WORDS, check_polars
 
 STORED = Path(__file__).resolve().parent / "released/0.5/stored/python"
 CUBE = (WALK / 10).reshape(10, 20, 3)
