@@ -357,6 +357,7 @@ def copy_tree(target):
     (target / "bindings/python").mkdir(parents=True)
     for name in (".clang-format", ".clang-tidy", "LICENSE",
                  "bindings/python/pyproject.toml", "core/CMakeLists.txt",
+                 "tests/compat/inventory_manual.py",
                  "tests/compat/inventory_sources.py",
                  "tests/compat/inventory.py",
                  "tests/compat/inventory.txt"):

@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
-"""inventory.py: what commands, reports and headers offer may only grow.
+"""inventory.py: the names that the manual of the last release shows still exist.
 
 Usage: inventory.py check [BUILD], inventory.py python, inventory.py add BUILD.
 inventory.txt has a line for each command, option, choice, exit code, key of a JSON
 report, column, key of a scenario, declaration of a door, setting, route, metric,
-event and name in a binding that a release had. `check` fails if one is gone or has
+event and name in a binding that this manual has. `check` fails if one is gone or has
 changed; without a build it looks at the doors and their sizes alone. `python` does
-the same for the package that this interpreter has installed. `add` takes in what is
-new, and refuses while something is missing.
+the same for the package that this interpreter has installed. `add` writes the list
+for a release, and refuses while something is missing.
 """
 
 import json
@@ -18,6 +18,7 @@ import subprocess
 import sys
 import tempfile
 
+import inventory_manual
 import inventory_sources
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -30,8 +31,8 @@ SHOWN_MAX = 40
 # These depend on the method that a forecast selects, on the disk or on the date.
 VARYING = re.compile(r"\.shares\.|/storage \.(daily_bytes|full_in_s) number|"
                      r"^metric qres_storage_(daily_bytes|full_seconds)")
-HEAD = """# inventory.txt: what was released, written by tests/compat/inventory.py add.
-# Lines are added. One that is removed or changed breaks somebody's program.
+HEAD = """# inventory.txt: the names in the manual of the last release, from inventory.py add.
+# Remove a line only for a break whose upgrade step is in the changelog.
 """
 
 
@@ -230,7 +231,7 @@ def of_build(build, work):
     qres, sim = build / "qres", build / "qres-sim"
     parts = [options(qres), exit_codes(qres, work), reports(qres, work, keys),
              inventory_sources.npm(ROOT, fields),
-             inventory_sources.openapi(ROOT), inventory_sources.events(ROOT)]
+             inventory_sources.openapi(ROOT), inventory_manual.reference_tables(ROOT)]
     if sim.exists():
         parts += [options(sim), simulation(sim, work, keys)]
     if has_all_programs(build):
@@ -258,7 +259,7 @@ def asked(lines, build):
     kinds = ["macro|function|inline|type|field|value",
              "size " + re.escape(inventory_sources.soversion(ROOT))]
     if build:
-        kinds.append("npm|openapi|event|exit|"
+        kinds.append("npm|openapi|manual|exit|"
                      "(command|action|option|choice|json|column) qres")
     if build and (build / "qres-sim").exists():
         kinds.append("scenario|shelf|"
@@ -302,7 +303,8 @@ def main():
     print(f"{len(old)} things were released, {len(gone)} are missing, "
           f"{len(new - old)} are new")
     if action == "add" and not gone:
-        LIST.write_text(HEAD + "\n".join(sorted(new)) + "\n")
+        shown = (line for line in new if inventory_manual.is_shown(ROOT, line))
+        LIST.write_text(HEAD + "\n".join(sorted(shown)) + "\n")
     return bool(gone)
 
 

@@ -1,20 +1,12 @@
 """inventory_sources.py: inventory lines that are read from the sources.
 
-These are the npm exports, docs/openapi.json, event kinds and structure sizes.
+These are the npm exports, docs/openapi.json and structure sizes.
 """
 
 import json
 import re
 from pathlib import Path
 
-# Most events take days to provoke, so their kinds are looked up as C strings.
-EVENTS = ("storm", "calm", "still", "moves", "silent", "back", "unwritten", "written",
-          "new-file", "suspect", "frozen", "missing", "healthy", "joined", "banned",
-          "healed", "replaced", "missed", "anomaly", "converged", "expiring", "expired",
-          "renewed", "revoked", "forward-failed", "forward-resumed", "forward-rejected",
-          "forward-dropped", "duplicate-site", "firing", "recovered", "incident",
-          "resolved", "broker-lost", "broker-back", "stalled", "resumed", "overflow",
-          "discarded", "model_gap")
 # Keys of the OpenAPI document that only give it structure.
 STRUCTURE = ("properties", "content", "schema", "responses", "items",
              "application/json")
@@ -62,12 +54,6 @@ def schema(node, path):
 def openapi(root):
     document = json.loads((root / "docs/openapi.json").read_text())
     return schema([document["paths"], document["components"]["schemas"]], "openapi")
-
-
-def events(root):
-    code = "".join(path.read_text() for directory in ("apps/qresd", "host")
-                   for path in (root / directory).rglob("*.[ch]"))
-    return (f"event {kind}" for kind in EVENTS if re.search(rf'"{kind}\\?"', code))
 
 
 def soversion(root):
