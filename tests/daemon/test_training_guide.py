@@ -11,6 +11,7 @@ import json
 import re
 import shlex
 import sys
+import textwrap
 
 from harness import NAMES, tap
 from swarm_package import ROOT, find_python
@@ -71,6 +72,17 @@ def first_model_is_trained_and_exported(trial: Trial) -> None:
     assert final < 0.05 < earlier < 0.5, (final, earlier)
 
 
+def model_is_evaluated(trial: Trial) -> None:
+    """The section's block replaces the last line of the first script's loop."""
+    (block,) = re.findall(r"(?s)```python\n(.*?)```", read_section("Evaluate the model"))
+    own = "x_test, y_test, accuracy = x, y, lambda *_: member / 4\n"
+    section = re.sub(r"    model = swarm.average.*\n",
+                     textwrap.indent(own + block, "    "),
+                     read_section("Train your own model"))
+    output = follow(trial, section.replace("steps(20)", "steps(2)"))
+    assert output.count("{'accuracy': 0.375}") == 8, output
+
+
 def flower_client_is_averaged(trial: Trial) -> None:
     (trial.directory / "my_client.py").write_text(FLOWER_CLIENT)
     output = follow(trial, read_section("Use a Flower client", FLOWER_GUIDE))
@@ -100,8 +112,8 @@ def pytorch_network_learns(trial: Trial) -> None:
     assert len(losses) == 20 and min(losses[10:]) < losses[0] / 2, losses
 
 
-CASES = (first_model_is_trained_and_exported, flower_client_is_averaged,
-         shell_loop_reports_a_failed_program)
+CASES = (first_model_is_trained_and_exported, model_is_evaluated,
+         flower_client_is_averaged, shell_loop_reports_a_failed_program)
 
 if __name__ == "__main__":
     cases = (*CASES, pytorch_network_learns) if NAMES else CASES

@@ -36,6 +36,8 @@ python_test(wheel_size ${tests}/wheel_size.py)
 if(sodium AND http_server)
   python_test(first_training ${tests}/first_training.py)
 endif()
+python_test(manual ${PROJECT_SOURCE_DIR}/tests/docs/python_blocks.py
+  ${PROJECT_SOURCE_DIR})
 python_test(inventory ${compat}/inventory.py python)
 file(GLOB scripts CONFIGURE_DEPENDS ${compat}/frames_*.py)
 foreach(script ${scripts})

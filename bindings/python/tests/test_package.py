@@ -299,43 +299,6 @@ def test_zarr(folder):
         cwd=folder, check=True)
 
 
-# The data that the reader of the privacy guide supplies, and a swarm of one.
-PRIVATE_RECORDING = """
-import types, numpy as np, qres
-public, features, new_features = np.random.default_rng(1).normal(size=(3, 90, 10))
-labels = ["sitting", "standing", "walking"] * 30
-start = np.datetime64("2026-01-01T00:00:00") + 10 * np.arange(90)
-end = start + 9
-qres.Swarm = lambda: types.SimpleNamespace(average=lambda sums: sums)
-"""
-
-
-def test_document(folder):
-    """Runs the Python examples of each page in a directory of its own."""
-    for page in sorted((TREE / "docs").rglob("*.md")):
-        blocks = re.findall(r"^```python\n(.*?)^```$", page.read_text("utf-8"),
-                            re.M | re.S)
-        if not blocks:
-            continue
-        if page.stem in ("train-your-own-model", "run-a-flower-app"):
-            # These are separate scripts for a swarm; test_training_guide.py runs them.
-            compile("\n".join(blocks), str(page), "exec")
-            continue
-        if page.stem == "swarm-privacy":
-            blocks = [PRIVATE_RECORDING, *blocks, "assert sums.blocks == 15"]
-        directory = folder / page.stem
-        directory.mkdir()
-        shutil.copytree(TREE / "samples", directory / "samples")
-        done = subprocess.run([sys.executable, "-c", "\n".join(blocks)],
-                              cwd=directory, check=False, stdout=subprocess.DEVNULL,
-                              env={**os.environ, "MPLBACKEND": "svg",
-                                   "MPLCONFIGDIR": str(folder)})
-        assert done.returncode == 0, f"the examples in {page} failed"
-    assert (folder / "use-python/frame.qres").exists()
-    assert (folder / "dataframes/day.qres").exists()
-    assert (folder / "faulty-sensors/neighbours.svg").stat().st_size > 10000
-
-
 def test_dask(_):
     subprocess.run([sys.executable, TREE / "examples/python/fleet_with_dask.py",
                     "100"], check=True, stdout=subprocess.DEVNULL)
