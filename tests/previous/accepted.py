@@ -3,26 +3,22 @@
 import re
 from collections import Counter
 
-PLACEHOLDER = "REASON"
+ENTRY = re.compile(r"((?:cli|python|manual)/\S+): (?!GAIN$)\S.*\n"
+                   r"  upgrade: (?!STEP$)\S.*"
+                   r"((?:\n  +\S.*)+)", re.MULTILINE)
 
 
 def read(text):
     """Returns the differences for each case."""
-    entries = []
-    for number, line in enumerate(text.split("\n"), 1):
-        heading = re.fullmatch(r"((?:cli|python|manual)/\S+): (\S.*)", line)
-        if heading and heading[2].strip() != PLACEHOLDER:
-            entries.append((heading[1], []))
-        elif entries and line.startswith("  ") and line.strip():
-            entries[-1][1].append(line.strip())
-        elif line.strip() and not line.startswith("#"):
-            raise ValueError(f"line {number}: expected 'PART/CASE: ' and the wrong "
-                             "result that is corrected, or an indented difference")
     cases = {}
-    for name, lines in entries:
-        if not lines:
-            raise ValueError(f"the entry for {name} lists no difference")
-        cases.setdefault(name, []).extend(lines)
+    text = re.sub(r"(?m)^#.*\n?", "", text)
+    for paragraph in filter(None, map(str.strip, re.split(r"\n(?=\S)", text))):
+        if not (entry := ENTRY.fullmatch(paragraph)):
+            raise ValueError(f"{paragraph.splitlines()[0]!r}: expected 'PART/CASE: ' and "
+                             "the gain, then '  upgrade: ' and the step, then indented "
+                             "differences")
+        lines = entry[2].strip().split("\n")
+        cases.setdefault(entry[1], []).extend(map(str.strip, lines))
     return cases
 
 
@@ -40,7 +36,8 @@ def advice(name, differences, accepted):
             added, stale = added - Counter([line]), stale - Counter([entry])
     if added:
         lines += ["# Restore the result, or add this entry to the list:",
-                  f"{name}: {PLACEHOLDER}", *(f"  {x}" for x in added.elements())]
+                  f"{name}: GAIN", "  upgrade: STEP",
+                  *(f"  {x}" for x in added.elements())]
     if stale:
         lines += [f"# These differences no longer occur; remove them from {name}:",
                   *(f"#   {x}" for x in stale.elements())]

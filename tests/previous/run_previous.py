@@ -22,35 +22,15 @@ from types import ModuleType
 import accepted
 import python_rules
 from compare import MESSAGE, differences
+from release_tree import RELEASE, ROOT, extract, skip
 from wording import Wording, literals, phrases_of
 
 HERE = Path(__file__).resolve().parent
-ROOT = HERE.parent.parent
 sys.path.insert(0, str(ROOT / "tests/support"))
 import tap  # noqa: E402
 
-RELEASE = "b95d9aa7"  # 0.6
 LAG_LIMIT_S = 120  # for a recorder in the background to store a row
 HANG_LIMIT_S = 1800
-
-
-def skip(reason):
-    print(reason)
-    sys.exit(77)
-
-
-def extract(release, tree):
-    if not shutil.which("git") or not (ROOT / ".git").exists():
-        skip("the tests of the previous release require git and a clone of QRES")
-    git = ["git", "-C", ROOT]
-    archive = subprocess.run([*git, "archive", release], capture_output=True)
-    if archive.returncode != 0:
-        shallow = subprocess.run([*git, "rev-parse", "--is-shallow-repository"],
-                                 capture_output=True)
-        if shallow.stdout == b"true\n":
-            skip(f"this shallow clone lacks {release}; run `git fetch --unshallow`")
-        sys.exit(f"cannot read release {release}: {archive.stderr.decode().strip()}")
-    subprocess.run(["tar", "-xC", tree], input=archive.stdout, check=True)
 
 
 def load_runner(path):
@@ -62,6 +42,17 @@ def load_runner(path):
     return module
 
 
+def list_failures(command):
+    """Runs a script that prints TAP, and returns a line for each failed case."""
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True,
+                          errors="backslashreplace", timeout=HANG_LIMIT_S)
+    failures = [f"{name} {line}" for name, lines in python_rules.read_results(done).items()
+                for line in lines]
+    if failures:
+        tap.comment(done.stdout + done.stderr)
+    return failures
+
+
 class Release:
     """The extracted tests. Each case is a function that yields its differences."""
 
@@ -70,8 +61,9 @@ class Release:
         source = Path(re.search("(?m)^CMAKE_HOME_DIRECTORY:INTERNAL=(.*)",
                                 (build / "CMakeCache.txt").read_text())[1])
         self.wording = Wording(phrases_of(literals(tree)), phrases_of(literals(source)))
-        shutil.rmtree(tree / "include")  # old programs must compile with new headers
-        (tree / "include").symlink_to(source / "include")
+        for name in "include", "bindings/python/qres":  # for the old programs to use
+            shutil.rmtree(tree / name)
+            (tree / name).symlink_to(source / name)
 
     def cli(self):
         runner = load_runner(self.tree / "tests/cli/run_cli.py")
@@ -90,8 +82,20 @@ class Release:
 
     def manual(self):
         runner = load_runner(self.tree / "tests/docs/test_documents.py")
-        return {page: partial(self.run_page, runner, page) for page in runner.DOCUMENTS
-                if runner.FENCE.search((self.tree / page).read_text())}
+        pages = {page: partial(self.run_page, runner, page) for page in runner.DOCUMENTS
+                 if runner.FENCE.search((self.tree / page).read_text())}
+        return {**pages, "python_blocks": self.run_python_blocks,
+                "training_scripts": self.run_training_scripts}
+
+    def run_python_blocks(self):
+        self.require_wheel()
+        return list_failures([ROOT / "bindings/python/tests/run_installed.sh", self.venv,
+                              ROOT / "tests/docs/python_blocks.py", self.tree])
+
+    def run_training_scripts(self):
+        return list_failures([sys.executable, "-B",
+                              self.tree / "tests/daemon/test_training_guide.py",
+                              self.build])
 
     def run_page(self, runner, page):
         text = (self.tree / page).read_text()
@@ -128,9 +132,12 @@ class Release:
                 return found
             time.sleep(0.2)
 
-    def python(self):
+    def require_wheel(self):
         if not (self.venv / "installed").exists():
-            skip(f"no wheel is installed in {self.venv}; run the test python.wheel")
+            raise tap.Skip(f"no wheel is installed in {self.venv}; run python.wheel")
+
+    def python(self):
+        self.require_wheel()
         tests = self.tree / "bindings/python/tests"
         support = self.tree / "tests/support"
         for path in (*tests.glob("*.py"), *support.glob("*.py")):
@@ -197,8 +204,11 @@ def main():
         extract(options.release, tree)
         release = Release(tree, build, (options.venv or build / "python").resolve())
         parts = [options.part] if options.part else ["cli", "python", "manual"]
-        cases = {f"{part}/{name}": case for part in parts
-                 for name, case in getattr(release, part)().items()}
+        try:
+            cases = {f"{part}/{name}": case for part in parts
+                     for name, case in getattr(release, part)().items()}
+        except tap.Skip as reason:
+            skip(reason)
         for name in listed:
             if name.split("/")[0] in parts:
                 cases.setdefault(name, list)  # the entry of an unknown case is stale

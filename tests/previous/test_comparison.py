@@ -111,8 +111,13 @@ def phrases_come_from_literals(tree):
 def an_entry_accepts_only_its_differences(_):
     advice = partial(accepted.advice, "cli/a")
     found = ["exit 1 - 2", "stdout 1 + 17,\r "]
-    TestCase().assertRaises(ValueError, accepted.read, advice(found, []))
-    listed = accepted.read(advice(found, []).replace("REASON", "a refusal"))["cli/a"]
+    with_gain = advice(found, []).replace("GAIN", "no lost rows")
+    with_step = advice(found, []).replace("STEP", "pass --time")
+    entry = with_gain.replace("STEP", "pass --time")
+    for text in (with_gain, with_step, entry.replace("  upgrade: pass --time\n", ""),
+                 entry.partition("\n  exit")[0]):
+        TestCase().assertRaises(ValueError, accepted.read, text)
+    listed = accepted.read(entry)["cli/a"]
     assert not advice(found, listed)
     assert not advice(found, [line.replace("17", "<number>") for line in listed])
     assert "add this" in advice([*found, "stdout 2 - 5"], listed)
