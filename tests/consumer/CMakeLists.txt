@@ -24,6 +24,11 @@ qres_test(consumer.build GROUP packages COMMAND
 qres_test(long.optional_libraries LABELS long:symbols COMMAND
   ${CMAKE_CURRENT_SOURCE_DIR}/test_optional_libraries.sh ${CMAKE_COMMAND})
 
+qres_test(consumer.location GROUP packages
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_location.sh sources)
+qres_test(long.demo_location LABELS long:programs
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_location.sh demo)
+
 qres_test(compat.core GROUP main
   COMMAND ${PROJECT_SOURCE_DIR}/tests/compat/test_released_core.sh ${installed})
 set_tests_properties(compat.core PROPERTIES FIXTURES_REQUIRED installed)
