@@ -531,14 +531,14 @@ void qres_appender_close(struct qres_appender *appender);
  */
 struct qres_compression {
     /*
-     * As in qres_plan. NULL: "archive", or "edge" with a prior or a format
-     * below 1.1. A prior requires "edge" or "best".
+     * As in qres_plan. NULL: "archive", or "edge" with a prior. A prior
+     * requires "edge" or "best".
      */
     const char *level;
     const char *max_error; /* as in qres_plan */
     /* An error bound as a fraction of each column's range, or NULL. */
     const char *max_error_rel;
-    const char *format; /* oldest format to support: "0.2"; NULL: newest */
+    const char *format; /* reserved; must be NULL */
     const char *type;   /* type of raw samples: "i16"; NULL: detect */
     uint64_t channels;  /* interleaved channels of raw samples; 0: 1 */
     const char *header; /* line of the header row: "3", "none"; NULL: detect */

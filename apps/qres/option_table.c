@@ -46,10 +46,6 @@
     "i8=1 i16=2 i32=3 i64=4 u8=5 u16=6 u32=7 u64=8 f32le=9 f64le=10 "          \
     "i16le=2 i32le=3 i64le=4 u16le=6 u32le=7 u64le=8 f32=9 f64=10"
 
-/* 256 * major + minor: QRES_FORMAT. The last is the newest. */
-#define FORMAT_CHOICES "0.2=2 1.0=256 1.1=257 1.2=258 1.3=259 1.4=260"
-_Static_assert(QRES_FORMAT_NEWEST == 260, "FORMAT_CHOICES lacks a version");
-
 static const struct cli_option option_table[] = {
     /* Output */
     {"output", "OUT", NULL,
@@ -125,9 +121,8 @@ static const struct cli_option option_table[] = {
      LEVEL_HELP "The default is archive, or quick if FILE uses it",
      FIELD(level), KNOWN_BY(MERGE), 0, OPTION_CHOICE},
     {"level", "LEVEL", LEVEL_CHOICES,
-     LEVEL_HELP
-     "The default is archive, or edge with --prior or with --for below 1.1",
-     FIELD(level), KNOWN_BY(COMPRESS), 0, OPTION_CHOICE},
+     LEVEL_HELP "The default is archive, or edge with --prior", FIELD(level),
+     KNOWN_BY(COMPRESS), 0, OPTION_CHOICE},
     {"level", "LEVEL", LEVEL_CHOICES,
      LEVEL_HELP "The default is archive or quick if FILE uses it, otherwise "
                 "edge. Level archive requires a FILE of format 1.1 or later, "
@@ -168,14 +163,6 @@ static const struct cli_option option_table[] = {
     {"prior-by-digest", NULL, NULL,
      "store only the digest of the prior; readers then require --prior",
      FIELD(prior_by_digest), KNOWN_BY(COMPRESS), 0, OPTION_FLAG},
-    {"for", "VERSION", FORMAT_CHOICES,
-     "write a file that readers of format 0.2, or 1.0 to 1.4, can open "
-     "(default: 1.4)",
-     FIELD(format), KNOWN_BY(COMPRESS), 0, OPTION_CHOICE},
-    {"for", "VERSION", FORMAT_CHOICES,
-     "fail unless readers of format 0.2, or 1.0 to 1.4, can open FILE, "
-     "whose format never changes",
-     FIELD(format), KNOWN_BY(APPEND), 0, OPTION_CHOICE},
 
     /* Input */
     {"type", "TYPE", TYPE_CHOICES,
@@ -509,11 +496,6 @@ static const struct cli_option last_option_table[] = {
      KNOWN_BY(GENE) | KNOWN_BY(NEURON), 0, OPTION_TEXT},
 
     /* Common options */
-    {"for", "VERSION", FORMAT_CHOICES,
-     "format version (0.2, or 1.0 to 1.4); has no effect on this command",
-     FIELD(format),
-     KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | KNOWN_BY(GENE) | KNOWN_BY(STREAM), 0,
-     OPTION_CHOICE},
     {"verify", NULL, NULL,
      "also read the earlier backup, and copy its damaged files again",
      FIELD(check), KNOWN_BY(BACKUP), 0, OPTION_FLAG},

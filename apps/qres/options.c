@@ -13,16 +13,13 @@
 #define LEVEL_NOT_GIVEN UINT32_MAX
 
 /*
- * New files are written in lanes, which are read much faster, unless a reader
- * or a prior is asked for that knows none.
+ * New files are written in lanes, which are read much faster, unless they use
+ * a prior, which lanes do not support.
  */
 static uint32_t default_level(const struct options *options,
                               enum command_id command) {
-    bool knows_lanes =
-        options->format == 0 || options->format >= QRES_FORMAT_LANES;
-
     return (command == COMMAND_COMPRESS || command == COMMAND_BENCH) &&
-                   knows_lanes && options->prior == NULL
+                   options->prior == NULL
                ? QRES_LEVEL_ARCHIVE
                : QRES_LEVEL_DEFAULT;
 }

@@ -110,8 +110,7 @@ struct options {
     uint32_t heartbeat; /* rows; 0: default */
     uint32_t wait;      /* rows */
     uint32_t seed;
-    uint32_t pace;   /* ms */
-    uint32_t format; /* lowest version that must read the output; 0: any */
+    uint32_t pace; /* ms */
     uint32_t nodes;
     uint32_t network;       /* enum swarm_network + 1; 0: not given */
     uint32_t round;         /* seconds */

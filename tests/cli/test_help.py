@@ -59,7 +59,7 @@ PARSED_ONLY = {
 # For each command with choices: a command line to which one is appended.
 CHOICE_LINES = {
     "qres compress": "qres compress -f {input}",
-    "qres append": "qres compress -f {input} {type} {for} -o a.qres; "
+    "qres append": "qres compress -f {input} {type} {level} -o a.qres; "
                    "qres append a.qres {input}",
     "qres merge": "qres merge -f day1.csv -o merged.qres",
     "qres cat": "qres cat day1.csv --filename",
@@ -145,11 +145,11 @@ def check_choices(name: str, text: str, choices: Choices, build: Path,
             table = "day1.csv" if command in ("qres bench", "qres stream") \
                 else "weather.csv"
             # An append never raises the format, so the file is created with these.
-            sets_format = option == "--for" or chosen in ("--level 4", "--level quick")
+            sets_format = chosen in ("--level 4", "--level quick")
             line = CHOICE_LINES[name].format_map({
                 "input": "samples.raw" if option == "--type" else table,
                 "type": chosen if option == "--type" else "",
-                "for": chosen if sets_format else ""})
+                "level": chosen if sets_format else ""})
             shell(f"{line} {chosen}", build, work)
 
 

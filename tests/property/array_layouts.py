@@ -90,7 +90,6 @@ def check_temporary_file(path):
 
 def check_errors(order, is_fortran):
     content = npy_bytes(order + "i2", make_rows(20, 2), is_fortran)
-    assert "use format 1.2" in compress("-", "--for", "1.1", data=content, status=2)
     assert "truncated NumPy" in compress("-", data=content[:-1], status=4)
     assert "data after" in compress("-", data=content + b"1", status=4)
     assert "truncated file" in qres("decompress", "-", "-o", "-", status=4,

@@ -143,7 +143,7 @@ static bool add_input(struct qres_buffer *file, const struct pack_job *wish,
         file->size == 0
             ? compress_job_open(&job, &choice, &fault) == QRES_OK &&
                   pack(&job.pack, &counts, &fault) == QRES_OK
-            : append_job_open(&append, &before, NULL, 0, &fault) == QRES_OK &&
+            : append_job_open(&append, &before, NULL, &fault) == QRES_OK &&
                   append_job_pack(&append, &job.pack, 0, 0, &counts, &fault) ==
                       QRES_OK;
     append_job_close(&append);

@@ -94,8 +94,8 @@ def run_cases(directory: Path) -> Iterator[tuple[str, bool]]:
     steps = ""
     for name, columns, text in make_tables():
         source.write_bytes(text)
-        qres("compress -q -f --for 1.2", source)
-        yield f"{name}: --for 1.2", path.read_bytes()[6:8] <= b"\1\2"
+        qres("compress -q -f --level 0", source)
+        yield f"{name}: no transforms at level 0", path.read_bytes()[6:8] <= b"\1\2"
         queries = [f"cat --columns {column}" for column in columns]
         queries.append("cat --from 2024-01-01T07:00:00 --to 2024-01-01T11:00:00")
         expected = [qres(query, path) for query in queries]

@@ -54,8 +54,8 @@ def run_cases(qres, directory):
     if "--write" in sys.argv:
         run(qres, "compress", "-q", "-f", source, "-o", GOLDEN)
     yield "golden file", restores(qres, GOLDEN, HEADER + ROWS)
-    for options, pages in (("--for 1.3", 5), ("--level 1 --group 500", 5),
-                           ("--for 1.2", 0), ("--level 0", 0)):
+    for options, pages in (("--level 3", 5), ("--level 1 --group 500", 5),
+                           ("--level 0", 0)):
         text = compress_and_append(qres, options, ROWS, path)
         if pages or "--full" in sys.argv:
             yield f"{options}: restored", restores(qres, path, text)
@@ -68,7 +68,7 @@ def run_cases(qres, directory):
         yield f"{options}: {pages} columns with patterns", pages == run(
             qres, "info", path).count(b"patterns and numbers")
         yield f"{options}: version", bool(pages) == (
-            path.read_bytes()[:8] == GOLDEN.read_bytes()[:8])
+            path.read_bytes()[:8] >= GOLDEN.read_bytes()[:8])
 
 
 def main():

@@ -69,20 +69,16 @@ static void assert_back(const void *bytes, size_t size) {
     qres_file_close(file);
 }
 
-/* Each level, and each version that readers may have. */
+/* Each level, and the default. */
 static void keeps_a_table(void **state) {
-    static const struct {
-        const char *level;
-        const char *format;
-    } rows[] = {{NULL, NULL},    {"fast", NULL}, {"best", "1.0"},
-                {"edge", "0.2"}, {NULL, "0.2"},  {"archive", "1.1"}};
+    static const char *const levels[] = {NULL, "fast", "edge", "best",
+                                         "archive"};
     char *text = make_table(ROWS);
     struct qres_options options = {.bytes = text, .size = strlen(text)};
 
     (void)state;
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct qres_compression how = {
-            .level = rows[i].level, .format = rows[i].format, .replaces = 1};
+    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
+        struct qres_compression how = {.level = levels[i], .replaces = 1};
         struct qres_compressed made;
 
         assert_int_equal(
@@ -129,9 +125,7 @@ static void refuses(void **state) {
         const char *reason;
     } rows[] = {
         {{.level = "rapid"}, "memory: invalid level 'rapid'"},
-        {{.format = "0.3"}, "memory: invalid format '0.3'"},
-        {{.level = "archive", .format = "1.0"},
-         "does not support level archive"},
+        {{.format = "1.3"}, "memory: how: format must be NULL"},
         {{.type = "i12"}, "memory: invalid type 'i12'"},
         {{.channels = 2}, "memory: channels requires type"},
         {{.header = "x"}, "memory: invalid header value 'x'"},

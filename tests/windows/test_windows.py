@@ -625,8 +625,6 @@ LONG = [
         "--level 1 --threads 2",
         "--threads 0",
         "--threads 7 --group 500",
-        "--for 1.0",
-        "--for 1.2",
         "--max-error 0.05",
         "--max-error-rel 0.001",
     ),

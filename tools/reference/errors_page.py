@@ -60,9 +60,9 @@ EXPLANATIONS = {
         "rows and [recover](../guides/recovery.md) the others."),
     "QRES_E_VERSION": (
         "The data uses a format version or feature that this build or the "
-        "requested format does not support.",
-        "Upgrade QRES, or write the file for an older reader with "
-        "`qres compress --for VERSION`."),
+        "format of an existing file does not support.",
+        "Upgrade QRES. To give an existing file a newer format, decompress it and "
+        "compress it again."),
     "QRES_E_LIMIT": (
         "The data exceeds a [format limit](limits.md) or a memory limit set by the "
         "caller.",

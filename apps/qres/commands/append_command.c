@@ -50,8 +50,7 @@ static int open_file(struct appending *task, const char *path,
         result = input_open(&task->file, path, fault);
     }
     if (result == QRES_OK) {
-        result = append_job_open(&task->job, &task->file, task->prior,
-                                 task->options->format, fault);
+        result = append_job_open(&task->job, &task->file, task->prior, fault);
     }
     return result == QRES_OK
                ? output_append(&task->out, path, task->job.index.end, fault)
@@ -299,11 +298,6 @@ static enum exit_code append_with_retries(const struct options *options) {
 
     if (options->source != NULL && !options->join) {
         return say_usage("append", "--source requires --join");
-    }
-    if (options->add_columns && options->format != 0) {
-        return say_usage("append",
-                         "--for cannot be combined with --add-columns, which "
-                         "may change the format");
     }
     code = choice_of_prior(&prior, options->prior);
     if (code != EXIT_CODE_DONE) {

@@ -475,11 +475,7 @@ static void fill_job(struct task *task, struct pack_job *job) {
     job->column_types = task->options->hints.column_types;
     job->prior = task->prior;
     job->start = task->joined != NULL ? joined_start(task->joined) : NULL;
-    job->format = (uint16_t)(task->options->format != 0 ? task->options->format
-                                                        : QRES_FORMAT_NEWEST);
-    if (task->joined != NULL && job->format < QRES_FORMAT(1, 2)) {
-        task->joined->dialect.quotes_strings = false;
-    }
+    job->format = QRES_FORMAT_NEWEST;
     if (!task->options->prior_by_digest) {
         job->prior.digest = NULL;
     }
@@ -649,20 +645,8 @@ static bool has_storage_options(const struct options *options) {
            options->hints.column_types != NULL || options->type != 0;
 }
 
-static bool exceeds_format(const char *path, unsigned wanted) {
-    struct input in = {.fd = -1};
-    struct fault fault = {0};
-    uint16_t format = 0;
-
-    if (wanted != 0 && input_open(&in, path, &fault) == QRES_OK) {
-        (void)magic_read(&in, 0, &format, &fault);
-    }
-    input_close(&in);
-    return format > wanted;
-}
-
 /* Compares only the content if it can, so that resuming stays cheap. */
-static void check_existing_output(struct task *task, struct fault *fault) {
+static void check_existing_output(struct task *task) {
     const struct options *options = task->options;
     const struct pack_job *job = &task->job.pack;
 
@@ -672,13 +656,6 @@ static void check_existing_output(struct task *task, struct fault *fault) {
     if (task->is_current ||
         dataset_match_source(task->out_name, task->path, options->prior) !=
             DATASET_IDENTICAL) {
-        return;
-    }
-    if (exceeds_format(task->out_name, options->format)) {
-        *fault = (struct fault){.is_output = true};
-        (void)fault_set(fault, QRES_E_EXISTS,
-                        "already exists in a newer format than --for allows; "
-                        "use -f to replace it");
         return;
     }
     task->is_current = true;
@@ -708,7 +685,7 @@ static int compress_one(struct task *task, struct fault *fault) {
     }
     result = open_packed(task, fault);
     if (may_be_current(task)) {
-        check_existing_output(task, fault);
+        check_existing_output(task);
     }
     RETURN_IF_ERROR(result);
     RETURN_IF_ERROR(fault_code(fault, plan_use_take(&task->plan, job)));
@@ -743,14 +720,6 @@ enum exit_code run_compress(const struct options *options) {
             "compress",
             "--prior cannot be used with --level %s; use edge or best",
             level_name(options->level));
-    }
-    if (options->format != 0 &&
-        options->format < level_format(options->level)) {
-        return say_usage("compress",
-                         "--level %s is not available with --for %u.%u; "
-                         "choose another level or a newer format",
-                         level_name(options->level), options->format >> 8,
-                         options->format & 255);
     }
     if (options->join || options->source != NULL) {
         struct options one = *options;

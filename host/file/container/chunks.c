@@ -160,8 +160,7 @@ bool chunk_group_behind(const struct input *in, uint64_t offset,
     return false;
 }
 
-int magic_read(const struct input *in, unsigned wanted, uint16_t *format,
-               struct fault *fault) {
+int magic_read(const struct input *in, uint16_t *format, struct fault *fault) {
     uint8_t magic[QRES_MAGIC_SIZE];
     size_t size = 0;
     int result = input_read_at(in, 0, magic, sizeof magic, &size, fault);
@@ -169,13 +168,6 @@ int magic_read(const struct input *in, unsigned wanted, uint16_t *format,
     if (result != QRES_OK || size < sizeof magic) {
         return result;
     }
-    result = fault_magic(fault, magic, "not a .qres file");
     *format = (uint16_t)qres_magic_format(magic);
-    return result == QRES_OK && wanted != 0 && *format > wanted
-               ? fault_at(fault, QRES_E_VERSION, 6,
-                          "the file has format %u.%u, which is newer than the "
-                          "requested format %u.%u; omit --for, or decompress "
-                          "the file and compress it again with --for",
-                          magic[6], magic[7], wanted >> 8, wanted & 255)
-               : result;
+    return fault_magic(fault, magic, "not a .qres file");
 }

@@ -44,11 +44,9 @@ int chunk_put_meta(struct qres_buffer *out, const uint8_t *payload,
 
 /*
  * The version that a file tells, to be read before all else: a later one may
- * have other chunks. `wanted` is the lowest that must be able to read it, or
- * 0. What is too short for a magic is no fault yet.
+ * have other chunks. What is too short for a magic is no fault yet.
  */
-int magic_read(const struct input *in, unsigned wanted, uint16_t *format,
-               struct fault *fault);
+int magic_read(const struct input *in, uint16_t *format, struct fault *fault);
 
 /* ==== Decode ahead (decode_ahead.c) ======================================= */
 

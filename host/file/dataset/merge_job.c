@@ -152,8 +152,8 @@ static int keep_append_level(struct merge_job *merge) {
     int result;
 
     input_seek(&in, 0);
-    result = append_job_open(&job, &in, &merge->first->prior.prior, 0,
-                             &merge->fault);
+    result =
+        append_job_open(&job, &in, &merge->first->prior.prior, &merge->fault);
     merge->pack.level = job.level;
     append_job_close(&job);
     return result;
@@ -169,7 +169,7 @@ static int configure_writer(struct merge_job *merge) {
             ? MERGE_SORT_SIZE
         : budget < MERGE_SORT_SIZE_MIN ? MERGE_SORT_SIZE_MIN
                                        : (size_t)budget;
-    RETURN_IF_ERROR(magic_read(&merge->first->qres, 0, &format, &merge->fault));
+    RETURN_IF_ERROR(magic_read(&merge->first->qres, &format, &merge->fault));
     merge->threads = files_threads(merge->first);
     merge->pack = (struct pack_job){
         .out = &merge->out,

@@ -290,7 +290,7 @@ static int splice_rows(struct splice *splice, merge_pack *pack_rows,
     const uint8_t *bytes = NULL;
 
     RETURN_IF_ERROR(
-        magic_read(&merge->first->qres, 0, &splice->format, &merge->fault));
+        magic_read(&merge->first->qres, &splice->format, &merge->fault));
     RETURN_IF_ERROR(qres_magic_pack_format(magic, splice->format));
     RETURN_IF_ERROR(put_chunks(splice, magic, sizeof magic));
     while ((row = row_queue_peek(&merge->rows, &bytes)) != NULL) {

@@ -123,7 +123,7 @@ static int append_to_stage(struct merge_stage *stage, struct merge_job *merge,
     merge->blamed = merge->inputs[index].path;
     RETURN_IF_ERROR(open_appended_text(step, merge, index));
     RETURN_IF_ERROR(append_job_open(&step->job, &stage->table,
-                                    &merge->first->prior.prior, 0, fault));
+                                    &merge->first->prior.prior, fault));
     RETURN_IF_ERROR(append_job_pack(&step->job, &next, 0, 0, &counts, fault));
     if (step->job.head.json.notice[0] != '\0') {
         return QRES_E_DATA; /* new keys */

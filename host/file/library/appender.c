@@ -334,7 +334,7 @@ static int check_target_level(const struct qres_appender *appender,
         input_open(&in, appender->path, &ignored) != QRES_OK) {
         return QRES_OK;
     }
-    is_known = in.can_seek && magic_read(&in, 0, &format, &ignored) == QRES_OK;
+    is_known = in.can_seek && magic_read(&in, &format, &ignored) == QRES_OK;
     input_close(&in);
     return is_known ? append_check_level(format, appender->wish.level, fault)
                     : QRES_OK;

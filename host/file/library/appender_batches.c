@@ -21,11 +21,11 @@ static int read_target(struct qres_appender *appender, struct input *in,
     int result;
 
     appender->found = in->size == 0 ? TARGET_NONE : TARGET_OTHER;
-    if (!in->can_seek || magic_read(in, 0, &format, &ignored) != QRES_OK ||
+    if (!in->can_seek || magic_read(in, &format, &ignored) != QRES_OK ||
         format < TYPED_FORMAT) {
         return QRES_OK;
     }
-    result = append_job_open(&job, in, NULL, 0, fault);
+    result = append_job_open(&job, in, NULL, fault);
     if (result == QRES_OK && job.tail.source.kind == SOURCE_TYPED) {
         appender->found = TARGET_TYPED;
         if (!appender->has_level) {
@@ -91,7 +91,7 @@ static int convert_widening(struct qres_appender *appender,
         result = input_open(&in, appender->target, fault);
     }
     if (result == QRES_OK) {
-        result = append_job_open(&job, &in, NULL, 0, fault);
+        result = append_job_open(&job, &in, NULL, fault);
     }
     if (result == QRES_OK) {
         job.retry = appender->mode == QRES_APPEND && !appender->is_revocable

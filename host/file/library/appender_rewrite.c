@@ -18,7 +18,7 @@ static int write_refined_table(struct qres_appender *appender, struct input *in,
 
     RETURN_IF_ERROR(input_open(in, appender->target, fault));
     RETURN_IF_ERROR(output_open(out, appender->target, true, fault));
-    result = append_job_open(&job, in, NULL, 0, fault);
+    result = append_job_open(&job, in, NULL, fault);
     if (result == QRES_OK) {
         result = typed_append_refine(&job, columns, &next, fault);
     }
@@ -68,7 +68,7 @@ bool appender_refine_for_text(struct qres_appender *appender,
     input_memory(&text, rows->bytes, rows->size);
     output_memory(&unused);
     if (input_open(&file, appender->target, &trial) == QRES_OK &&
-        append_job_open(&job, &file, NULL, 0, &trial) == QRES_OK) {
+        append_job_open(&job, &file, NULL, &trial) == QRES_OK) {
         job.retry = &retry;
         job.is_logged = true;
         (void)(rows->kind == ROWS_ONLY

@@ -3,7 +3,6 @@
  *
  * Module: file/library; door: qres-files.h.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "file_library_private.h"
@@ -24,28 +23,6 @@ struct making {
 
 /* ---- how ---------------------------------------------------------------- */
 
-static int choose_format(const char *name, uint16_t *format,
-                         struct fault *fault) {
-    uint8_t magic[QRES_MAGIC_SIZE];
-    char known[16];
-
-    *format = QRES_FORMAT_NEWEST;
-    for (unsigned i = QRES_FORMAT_FIRST; i <= QRES_FORMAT_NEWEST && name; i++) {
-        (void)snprintf(known, sizeof known, "%u.%u", i >> 8, i & 255);
-        if (strcmp(name, known) == 0 &&
-            qres_magic_pack_format(magic, i) == QRES_OK) {
-            *format = (uint16_t)i;
-            return QRES_OK;
-        }
-    }
-    return name == NULL
-               ? QRES_OK
-               : fault_set(
-                     fault, QRES_E_ARG,
-                     "invalid format '%.40s': expected 0.2, or 1.0 to %u.%u",
-                     name, QRES_FORMAT_NEWEST >> 8, QRES_FORMAT_NEWEST & 255);
-}
-
 static int choose_type(const char *name, uint32_t *type, struct fault *fault) {
     for (unsigned i = 0; i < QRES_TYPE_BYTES && name != NULL; i++) {
         if (strcmp(name, type_name((enum qres_type)i)) == 0) {
@@ -62,10 +39,7 @@ static int choose_type(const char *name, uint32_t *type, struct fault *fault) {
 
 static int choose_level(struct pack_job *job, const char *name,
                         struct fault *fault) {
-    bool has_lanes =
-        job->format >= QRES_FORMAT_LANES && job->prior.bytes == NULL;
-
-    if (name == NULL && has_lanes) {
+    if (name == NULL && job->prior.bytes == NULL) {
         job->level = QRES_LEVEL_ARCHIVE;
         return QRES_OK;
     }
@@ -78,18 +52,17 @@ static int choose_level(struct pack_job *job, const char *name,
             fault, QRES_E_ARG,
             "a prior (a model from `qres train`) requires level edge or best");
     }
-    return job->format >= level_format(job->level)
-               ? QRES_OK
-               : fault_set(fault, QRES_E_ARG,
-                           "format %u.%u does not support level %s; "
-                           "choose another level or a newer format",
-                           job->format >> 8, job->format & 255u,
-                           level_name(job->level));
+    return QRES_OK;
 }
 
 static int check_how(const struct qres_compression *how, struct fault *fault) {
     uint64_t later = 0;
 
+    if (how->format != NULL) {
+        return fault_set(fault, QRES_E_ARG,
+                         "how: format must be NULL; a file gets the oldest "
+                         "format that can store it");
+    }
     for (size_t i = 0; i < sizeof how->later / sizeof how->later[0]; i++) {
         later |= how->later[i];
     }
@@ -115,6 +88,7 @@ static int look(struct making *making, const struct qres_compression *how,
     input.skip = how->skip != 0 ? (uint32_t)how->skip : input.skip;
     job->in = &making->from->in;
     job->out = &making->out;
+    job->format = QRES_FORMAT_NEWEST;
     job->progress.call = making->from->options.progress;
     job->progress.context = making->from->options.context;
     job->choice = (struct bound_choice){.absolute = how->max_error,
@@ -124,9 +98,6 @@ static int look(struct making *making, const struct qres_compression *how,
     job->prior.bytes = making->from->prior.prior.bytes;
     job->prior.digest =
         how->names_prior != 0 ? making->from->prior.prior.digest : NULL;
-    if (result == QRES_OK) {
-        result = choose_format(how->format, &job->format, fault);
-    }
     if (result == QRES_OK) {
         result = choose_level(job, how->level, fault);
     }

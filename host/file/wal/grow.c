@@ -150,7 +150,7 @@ static int pack_next(const struct row_text *rows, struct input *file,
                      struct fault *fault) {
     struct append_job job = {0};
     struct pack_counts counts;
-    int result = append_job_open(&job, file, NULL, 0, fault);
+    int result = append_job_open(&job, file, NULL, fault);
 
     *offset = job.index.end;
     job.is_logged = true;
@@ -190,7 +190,7 @@ int grow_check_names(const struct input *file, const struct row_text *names,
     struct append_job job = {0};
     struct qres_dialect dialect = {0};
     struct input in = *file; /* which is still to be read */
-    int result = append_job_open(&job, &in, NULL, 0, fault);
+    int result = append_job_open(&job, &in, NULL, fault);
 
     if (result == QRES_OK &&
         (job.tail.source.kind != SOURCE_CSV ||

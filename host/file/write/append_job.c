@@ -231,8 +231,7 @@ static int look_at_end(struct append_job *job, struct input *file,
 }
 
 int append_job_open(struct append_job *job, struct input *file,
-                    const struct qres_prior *prior, uint32_t format,
-                    struct fault *fault) {
+                    const struct qres_prior *prior, struct fault *fault) {
     int result = QRES_OK;
 
     if (!file->can_seek) {
@@ -241,7 +240,7 @@ int append_job_open(struct append_job *job, struct input *file,
             "not a regular file; pipes and devices cannot be appended to");
     }
     if (result == QRES_OK) {
-        result = magic_read(file, format, &job->format, fault);
+        result = magic_read(file, &job->format, fault);
     }
     if (result == QRES_OK) {
         result =

@@ -47,12 +47,10 @@ int append_lock(int *lock, const char *path, struct fault *fault);
  * Looks at the file so far, which must live as long as the job. New chunks
  * are to stand at job->index.end, and nothing behind them.
  *
- *   prior   in  for a file that names it; zeroed: none at hand
- *   format  in  as that of struct pack_job
+ *   prior  in  for a file that names it; zeroed: none at hand
  */
 int append_job_open(struct append_job *job, struct input *file,
-                    const struct qres_prior *prior, uint32_t format,
-                    struct fault *fault);
+                    const struct qres_prior *prior, struct fault *fault);
 /* Sets the fields of `next` that follow from the file. */
 int append_job_continue(struct append_job *job, struct pack_job *next,
                         struct fault *fault);

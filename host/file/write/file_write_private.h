@@ -319,12 +319,6 @@ void npy_input_close(struct npy_input *input);
 int number_guard_open(struct number_guard *guard, const struct pack_job *job,
                       const struct qres_dialect *dialect);
 
-/* ==== Long preambles (table_head.c) ======================================= */
-
-/* QRES_E_ARG if `format` (0: any) cannot store the dialect's preamble. */
-int preamble_check_format(const struct qres_dialect *dialect, uint16_t format,
-                          struct fault *fault);
-
 /* ==== Repeated rows (repeat.c) ============================================ */
 
 /*

@@ -76,13 +76,6 @@ static int import_batches(struct format_import *import, struct output *spool,
             "--max-error-rel does not apply to %s input; use --max-error",
             job->imported->name);
     }
-    if (import->target == NULL && job->format != 0 &&
-        job->format < QRES_FORMAT_TRANSFORMS) {
-        return fault_set(reader->fault, QRES_E_ARG,
-                         "format %u.%u cannot store %s input; use format 1.3",
-                         job->format >> 8, job->format & 255u,
-                         job->imported->name);
-    }
     /* Seeking backwards in a gzip file would unpack it again each time. */
     if (!job->in->can_seek || job->in->is_unpacked ||
         job->in->offset != job->before_size) {

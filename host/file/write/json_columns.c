@@ -89,13 +89,8 @@ int json_columns_find(struct json_columns *columns, struct pack_job *job,
                       struct qres_rewrite *rewrite, bool *found,
                       struct fault *fault) {
     struct qres_json_survey *survey = &columns->survey;
-    bool is_old = job->format != 0 && job->format < QRES_FORMAT(1, 2);
-    int result;
+    int result = survey_job(columns, job, rewrite, found, fault);
 
-    survey->keeps_objects = is_old;
-    survey->ignores_arrays = is_old;
-    result = survey_job(columns, job, rewrite, found, fault);
-    rewrite->has_bom &= !is_old;
     if (survey->refusal != NULL) {
         (void)snprintf(columns->notice, sizeof columns->notice,
                        "%s; it is stored as plain text", survey->refusal);

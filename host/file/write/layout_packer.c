@@ -312,8 +312,7 @@ int layout_pack(const struct pack_job *job, struct pack_counts *counts,
         (kind != QRES_REWRITE_BYTES && kind != QRES_REWRITE_SPACES)) {
         return pack_table(job, counts, fault);
     }
-    packer.may_restart = kind == QRES_REWRITE_BYTES && job->tail == NULL &&
-                         (job->format == 0 || job->format >= QRES_FORMAT(1, 2));
+    packer.may_restart = kind == QRES_REWRITE_BYTES && job->tail == NULL;
     result = pack_fail(fault, pack_watched(&packer));
     qres_buffer_free(&packer.copy);
     return result;

@@ -550,8 +550,7 @@ int pack_detect(struct pack_job *job, uint32_t type, uint32_t channels,
     RETURN_IF_ERROR(input_unpack(job->in, fault));
     RETURN_IF_ERROR(input_survey_read(&survey, &start, &encoding->text, fault));
     if (input_survey_is_text(survey)) {
-        RETURN_IF_ERROR(
-            input_encoding_detect(encoding, &start, job->format, fault));
+        RETURN_IF_ERROR(input_encoding_detect(encoding, &start, fault));
     }
     job->in = start.in;
     job->before = first;
@@ -598,17 +597,8 @@ static int pack_converted(const struct pack_job *original,
                           struct pack_counts *counts, struct fault *fault) {
     struct pack_job job = *original;
     struct npy_input input;
-    int result;
+    int result = npy_input_open(&input, array, &job, fault);
 
-    if (job.tail == NULL && job.format != 0 &&
-        NATIVE_ONLY(job.format < QRES_ARRAY_FORMAT_LAYOUTS)) {
-        return fault_set(fault, QRES_E_ARG,
-                         "format %u.%u cannot store a %s array; use format "
-                         "1.2, or save the array little-endian in C order",
-                         job.format >> 8, job.format & 255u,
-                         array->is_fortran ? "Fortran-order" : "big-endian");
-    }
-    result = npy_input_open(&input, array, &job, fault);
     if (result == QRES_OK) {
         result = pack_rows(&job, counts, fault);
     }

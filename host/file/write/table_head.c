@@ -56,18 +56,6 @@ static int preamble_look(struct qres_buffer *look,
     return result;
 }
 
-int preamble_check_format(const struct qres_dialect *dialect, uint16_t format,
-                          struct fault *fault) {
-    if (dialect->head.size <= QRES_TABLE_HEAD_MAX ||
-        !NATIVE_ONLY(format != 0 && format < QRES_FORMAT(1, 2))) {
-        return QRES_OK;
-    }
-    return fault_set(fault, QRES_E_ARG,
-                     "format %u.%u cannot store a preamble of more than 64 "
-                     "KiB; use format 1.2, or shorten the preamble",
-                     format >> 8, format & 255u);
-}
-
 bool preamble_describe_doubt(const struct qres_dialect *dialect,
                              const struct qres_head_choice *choice,
                              char out[PREAMBLE_DOUBT_SIZE]) {
@@ -215,15 +203,14 @@ static int find_json(struct table_head *head, struct pack_job *job,
 
 /*
  * Where no separator cuts the lines into as many columns: 5,0 may stand between
- * spaces. Readers of version 0.2 get them as they are.
+ * spaces.
  */
 static int find_rewrite(struct table_head *head, struct pack_job *job,
                         struct qres_cell *text, struct fault *fault) {
     bool is_found = false;
     int result;
 
-    if (text->size == 0 ||
-        (job->format != 0 && job->format < QRES_FORMAT(1, 0))) {
+    if (text->size == 0) {
         return QRES_OK;
     }
     result = qres_rewrite_detect(&head->rewrite, &head->dialect, *text,

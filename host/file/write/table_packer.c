@@ -308,7 +308,7 @@ static int remix_text(struct table_packer *table,
     bool is_json =
         job->rewrite != NULL && job->rewrite->kind == QRES_REWRITE_JSON;
 
-    if (job->tail != NULL || pack_text_format(job) < QRES_FORMAT(1, 2) ||
+    if (job->tail != NULL ||
         (job->level != QRES_LEVEL_BEST && job->level != QRES_LEVEL_ARCHIVE)) {
         return QRES_OK;
     }
@@ -936,9 +936,6 @@ int pack_table(const struct pack_job *job, struct pack_counts *counts,
     result = tell(fault, open_source(&table));
     if (result == QRES_OK) {
         table.dialect = qres_table_encoder_dialect(table.source);
-        result = preamble_check_format(table.dialect, job->format, fault);
-    }
-    if (result == QRES_OK) {
         counts->columns = table.dialect->columns;
         table.columns =
             calloc((size_t)table.dialect->columns + 1, sizeof *table.columns);

@@ -700,7 +700,7 @@ int qres_json_survey(struct qres_json_survey *survey,
     struct qres_rewrite whole = {0};
     int result = QRES_OK;
 
-    if (!survey->ignores_arrays && !is_json_lines(rewrite, survey->start) &&
+    if (!is_json_lines(rewrite, survey->start) &&
         qres_json_document_begins(qres_line_unmarked(survey->start))) {
         result = find_array(survey, &whole, has_lines);
     }

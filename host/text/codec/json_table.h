@@ -89,8 +89,7 @@ struct qres_json_survey {
     struct qres_cell start; /* the first bytes of the text */
     bool keeps_objects;     /* inner objects are cells, not columns */
     bool forces_nesting;    /* they are columns, however many keys they have */
-    bool ignores_arrays;
-    bool expects_array; /* even one of a single object, on a single line */
+    bool expects_array;     /* even one of a single object, on a single line */
     bool prefers_lines; /* a single line with an object is not an envelope */
     /* Results; NULL if there is nothing to report. */
     const char *refusal; /* why the text is not a table */

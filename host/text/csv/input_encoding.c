@@ -8,8 +8,6 @@
 #include <string.h>
 
 #include "fault.h"
-#include "native_only.h"
-#include "qres/file.h"
 #include "text_encoding.h"
 
 /* Of the encodings of iconv, these have ASCII among their second bytes. */
@@ -50,8 +48,7 @@ static bool has_special_bytes(struct qres_cell text, bool is_whole) {
     return has_bars;
 }
 
-static void guess_text(struct input_encoding *encoding, struct qres_cell text,
-                       bool allows_layers) {
+static void guess_text(struct input_encoding *encoding, struct qres_cell text) {
     bool is_whole = text.size < INPUT_START_SIZE;
     struct encoding_survey survey = {0};
     uint8_t layer;
@@ -63,8 +60,7 @@ static void guess_text(struct input_encoding *encoding, struct qres_cell text,
     }
     (void)encoding_survey_warning(&survey, &encoding->text, encoding->warning);
     layer = double_byte_layer(&encoding->text);
-    if (layer != TEXT_LAYER_NONE && allows_layers &&
-        has_special_bytes(text, is_whole)) {
+    if (layer != TEXT_LAYER_NONE && has_special_bytes(text, is_whole)) {
         encoding->text.layer = layer;
     }
 }
@@ -86,21 +82,12 @@ int input_encoding_recode(struct input_encoding *encoding,
 }
 
 int input_encoding_detect(struct input_encoding *encoding,
-                          struct input_start *start, uint16_t format,
-                          struct fault *fault) {
+                          struct input_start *start, struct fault *fault) {
     struct qres_cell text = {start->bytes, start->size};
     struct recoding how = {RECODING_EXACT, {0}, {0}};
-    bool allows_layers = format == 0 || format >= QRES_FORMAT(1, 2);
 
-    if (encoding->text.kind >= ENCODING_UTF16 && NATIVE_ONLY(!allows_layers)) {
-        return fault_set(fault, QRES_E_ARG,
-                         "format %u.%u cannot store UTF-16 text; use format "
-                         "1.2, or convert the text with `iconv -f %s -t UTF-8`",
-                         format >> 8, format & 255u,
-                         text_encoding_name(&encoding->text));
-    }
     if (encoding->text.kind < ENCODING_UTF16) {
-        guess_text(encoding, text, allows_layers);
+        guess_text(encoding, text);
     }
     how.from = how.to = encoding->text;
     return encoding->text.layer != TEXT_LAYER_NONE

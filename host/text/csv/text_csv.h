@@ -552,12 +552,9 @@ struct input_encoding {
 /*
  * Finds the encoding of a new table, after text_encoding_find_utf16. If the
  * text needs a layer, `start` then gives its stored form.
- *
- *   format  in  the newest version that the file may have; 0: any
  */
 int input_encoding_detect(struct input_encoding *encoding,
-                          struct input_start *start, uint16_t format,
-                          struct fault *fault);
+                          struct input_start *start, struct fault *fault);
 /* Makes `start` give converted text. */
 int input_encoding_recode(struct input_encoding *encoding,
                           struct input_start *start, const struct recoding *how,
