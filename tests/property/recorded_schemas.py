@@ -3,7 +3,8 @@
 
 Usage: recorded_schemas.py CLIENT COUNT [FOLDER...]. CLIENT is record_client.
 It gets COUNT seeded tables of table_source.py with their appends, COUNT tables
-with difficult timestamps, and each file in the folders. Prints TAP.
+with difficult timestamps, COUNT tables whose row times need an extended format,
+and each file in the folders. Prints TAP.
 """
 
 import subprocess
@@ -20,6 +21,12 @@ DATES = ("%Y-%m-%d", "%d/%m/%Y", "%m/%d/%Y", "%d.%m.%y", "%Y%m%d", "%d %b %Y")
 CLOCKS = (" %H:%M:%S", " %H:%M", " %I:%M:%S %p", ",%H:%M:%S", "")
 ZONES = ("", "", "", "Z", "+02:00", "-03:30")
 SLIPS = ("", "NA", "ERR", "9999-12-31 00:00:00", "2031-01-01T00:00:00+01:00")
+# The name of a column beside the date, the minutes between rows, and its cells.
+COUNTED_CLOCKS = (
+    ("hour", 60, lambda time: time.hour + 1),
+    ("hour", 15, lambda time: time.hour + time.minute / 60),
+    ("period", 30, lambda time: 2 * time.hour + time.minute // 30 + 1),
+    ("time", 15, lambda time: f"{time:%H.%M}"))
 
 
 def draw_timestamps(rng, rows):
@@ -55,14 +62,27 @@ def draw_timed_table(rng, ends):
             for start, end in zip([0, *ends[:-1]], ends, strict=True)], given
 
 
-def draw_case(seed, is_timed):
+def draw_counted_table(rng, ends):
+    name, minutes, clock = rng.choice(COUNTED_CLOCKS)
+    start = datetime(2025, rng.choice((1, 6)), rng.choice((1, 11, 28)))
+    form = rng.choice(DATES)
+    head = f"date,{name},value\n"
+    times = [start + timedelta(minutes=minutes * row) for row in range(ends[-1])]
+    rows = [f"{time:{form}},{clock(time)},{row % 97}\n"
+            for row, time in enumerate(times)]
+    given = [rng.choice(("-", "-", f"date,{name}")), "-"]
+    return [(head + "".join(rows[first:end])).encode()
+            for first, end in zip([0, *ends[:-1]], ends, strict=True)], given
+
+
+def draw_case(seed, draw_times):
     rng = Random(seed)
     ends = [rng.randrange(30, 900)]
     for _ in range(rng.choice((0, 1, 2))):
         ends.append(ends[-1] + rng.randrange(1, 400))
     options = [rng.choice(("0", "16", "64", "256")), rng.choice("1112")]
-    if is_timed:
-        parts, given = draw_timed_table(rng, ends)
+    if draw_times:
+        parts, given = draw_times(rng, ends)
         return [*options, "-", *given], parts
     bound = rng.choice(("-",) * 8 + ("0.5", "100"))
     table = draw_table(rng, rng.choice((1, 2, 3, 6, 12)), ends, False)
@@ -71,7 +91,9 @@ def draw_case(seed, is_timed):
 
 def cases(count, folders):
     for seed in range(2 * count):
-        yield f"seed {seed}", *draw_case(seed, seed % 2 == 1)
+        yield f"seed {seed}", *draw_case(seed, draw_timed_table if seed % 2 else None)
+    for seed in range(2 * count, 3 * count):
+        yield f"seed {seed}", *draw_case(seed, draw_counted_table)
     for path in sorted(p for f in folders for p in Path(f).iterdir()):
         for group in "0", "7":
             yield str(path), [group, "1", "-", "-", "-"], [path.read_bytes()]

@@ -131,31 +131,20 @@ bool time_note_is_payload(const char *text) {
     return text != NULL && strncmp(text, TAG, strlen(TAG)) == 0;
 }
 
-static size_t pack_time_columns(const struct time_key *key, const char *prefix,
-                                char *text, size_t size) {
-    for (uint32_t i = 0; i < key->count; i++) {
-        size += (size_t)snprintf(text + size, TIME_NOTE_SIZE - size, "%s%s%u%s",
-                                 i == 0 ? prefix : "", i == 0 ? "time=" : ",",
-                                 (unsigned)key->columns[i],
-                                 i + 1 == key->count ? "\n" : "");
-    }
-    return size;
-}
-
 size_t time_note_pack(const struct time_key *key, bool is_inferred,
                       uint8_t out[TIME_NOTE_SIZE]) {
-    const char *prefix = qres_moment_is_extended(key->format) ? EXTENDED : "";
     char *text = (char *)out;
     size_t size = (size_t)snprintf(text, TIME_NOTE_SIZE, TAG);
 
-    /* Earlier releases infer this format, but need to be told the columns. */
-    if (strcmp(key->format, QRES_MOMENT_ANY_DATE " %3600o") == 0) {
-        size = pack_time_columns(key, "", text, size);
+    for (uint32_t i = 0; i < key->count; i++) {
+        size +=
+            (size_t)snprintf(text + size, TIME_NOTE_SIZE - size, "%s%u%s",
+                             i == 0 ? "time=" : ",", (unsigned)key->columns[i],
+                             i + 1 == key->count ? "\n" : "");
     }
-    size = pack_time_columns(key, prefix, text, size);
     if (key->format[0] != '\0') {
         size += (size_t)snprintf(text + size, TIME_NOTE_SIZE - size,
-                                 "%stime-format=%s\n", prefix, key->format);
+                                 "time-format=%s\n", key->format);
     }
     if (is_inferred) {
         size +=
@@ -182,6 +171,7 @@ static void read_line(struct time_key *key, const char *line) {
     static const char format[] = "time-format=";
     size_t size;
 
+    /* Release 0.7 wrote this prefix, sometimes after a line without it. */
     if (strncmp(line, EXTENDED, strlen(EXTENDED)) == 0) {
         line += strlen(EXTENDED);
         key->count =

@@ -23,7 +23,7 @@
 #define RECORD_ZONE_MAX 65535
 /* The earliest revision that keeps the same counts. */
 #define RECORD_REVISION_MIN 2
-/* Part of the revision, so that release 0.6 does not continue such a record. */
+/* Part of the revision; see `ignores_key`. */
 #define RECORD_IGNORES_KEY 0x80
 /* Precedes the revision; earlier releases ignore a record of revision 0. */
 #define RECORD_SHORT_MARK     0
@@ -308,24 +308,6 @@ static size_t record_chunk_size(size_t payload_size) {
     return size;
 }
 
-/* Revision 2 counted 1.850e-04 as possible thousands. */
-static bool differs_in_revision_2(const struct recorded_column *column) {
-    const uint64_t *count = column->counts.count;
-
-    return count[COUNT_E] + count[COUNT_BARE_E] != 0 &&
-           count[COUNT_POINT_3] + count[COUNT_COMMA_3] != 0;
-}
-
-/* Whether earlier releases infer from the rows what the record tells them. */
-static bool may_be_ignored(const struct schema_record *record) {
-    for (uint32_t i = 0; i < record->column_count; i++) {
-        if (differs_in_revision_2(&record->columns[i])) {
-            return false;
-        }
-    }
-    return !record->ignores_key;
-}
-
 /* Writes the tag and the fields from the start of the writer's memory. */
 static size_t write_fields(struct record_stream *stream,
                            struct schema_record *record, bool is_short) {
@@ -353,7 +335,6 @@ int schema_record_pack(struct schema_record *record, struct qres_buffer *out) {
                      room - QRES_CHUNK_EXTRA);
     full_size = write_fields(&stream, record, false);
     if (record->is_optional && record->row_count <= RECORD_SHORT_ROWS_MAX &&
-        may_be_ignored(record) &&
         write_fields(&stream, record, true) + RECORD_SAVING_MIN > full_size) {
         (void)write_fields(&stream, record, false);
     }
@@ -426,6 +407,14 @@ static bool has_row_count(const struct input *in, uint64_t row_count) {
     }
     group_index_free(&index);
     return is_equal;
+}
+
+/* Revision 2 counted 1.850e-04 as possible thousands. */
+static bool differs_in_revision_2(const struct recorded_column *column) {
+    const uint64_t *count = column->counts.count;
+
+    return count[COUNT_E] + count[COUNT_BARE_E] != 0 &&
+           count[COUNT_POINT_3] + count[COUNT_COMMA_3] != 0;
 }
 
 /*

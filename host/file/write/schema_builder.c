@@ -85,7 +85,7 @@ static int guess_times(struct schema_builder *builder,
     struct fault ignored = {0};
     int result;
 
-    /* Release 0.6 keeps zero bytes in names, so its `verify` could disagree. */
+    /* `verify` must skip such a record, as release 0.6 read other names. */
     if (qres_cell_has(qres_buffer_view(&builder->groups.table.dialect.head),
                       0)) {
         return QRES_E_STATE;
@@ -105,7 +105,7 @@ static int guess_times(struct schema_builder *builder,
         result = find_column_formats(builder, false);
     }
     if (record->times.has_tabs) {
-        return QRES_E_STATE; /* `verify` in 0.5 would reject the record */
+        return QRES_E_STATE; /* parsing such cells is slow */
     }
     return result == QRES_OK && !record->has_state ? open_spool(builder)
                                                    : result;

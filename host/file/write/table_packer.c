@@ -571,7 +571,7 @@ static void begin_record(struct table_packer *table,
     if (job->record_min == PACK_NO_RECORD) {
         return;
     }
-    /* The record describes the table as earlier releases read it. */
+    /* Trying an extended format on every row could double the time. */
     if (job->tail == NULL && qres_moment_is_extended(given->format)) {
         given = &no_key;
     }

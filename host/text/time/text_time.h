@@ -123,7 +123,7 @@ unsigned qres_moment_parts(const char *format);
 const char *qres_moment_find(const char *format, const char *letters);
 /* Begins a stored format, in place of that of the first column. */
 #define QRES_MOMENT_ANY_DATE "%*"
-/* Whether release 0.6 cannot parse by this format. */
+/* Whether it has an extended directive (spec/table.md 7.1). */
 static inline bool qres_moment_is_extended(const char *format) {
     return qres_moment_find(format, "onKPEC*") != NULL;
 }
