@@ -405,10 +405,6 @@ static const struct cli_option option_table[] = {
      "packets: yes, no, or auto (default: auto, which adds it unless every "
      "possible row fits at the slowest data rate)",
      FIELD(uplink.split), KNOWN_BY(UPLINK), 0, OPTION_CHOICE},
-    {"release", "VERSION", "0.6=6 0.7=0",
-     "for plan: 0.6 proposes the schema of that release, without :split and "
-     ":silence, for sensors and recorders in the field (default: 0.7)",
-     FIELD(uplink.release), KNOWN_BY(UPLINK), 0, OPTION_CHOICE},
     {"sf", "N", NULL,
      "for plan: LoRa spreading factor at 125 kHz, from 7 to 12 (default: 10 "
      "for payloads up to 11 bytes, 12 up to 51, 9 up to 115, otherwise 7; in "

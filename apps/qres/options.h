@@ -27,7 +27,6 @@ struct uplink_options {
     uint32_t wait;             /* periods, or OPTION_NOT_GIVEN */
     uint32_t rates;            /* of --region, or OPTION_NOT_GIVEN */
     uint32_t split;            /* enum planner_split */
-    uint32_t release;          /* 6 for 0.6; 0: the current one */
     uint32_t ring;             /* bytes; 0: as large as necessary */
     uint32_t parity;           /* or OPTION_NOT_GIVEN */
     uint32_t burst;            /* frames; 0: not given */

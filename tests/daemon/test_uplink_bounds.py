@@ -101,7 +101,7 @@ def the_planned_hold_shortens_the_wait(field):
     field.add("a", calm(100), *BOUND, "--wait", "9")
     plan = subprocess.check_output(
         [BUILD / "qres", "uplink", "plan", "-", *BOUND, "--wait=9", "--trials=1",
-         "--release=0.6"],
+         f"--schema={field.period}m temp/10"],
         input="\n".join(["time,temp", *field.table(calm(100)), ""]), text=True)
     option = next(line for line in plan.splitlines() if "hold=" in line)
     field.listen(*shlex.split(option.replace("sensors", "x")))

@@ -272,11 +272,10 @@ def the_region_decides_and_options_override(_):
     assert timing.startswith("10m+3:split:silence:")
     assert schema("--region none --wait 5")[0] == "10m+3:silence:1h"
     assert schema("--region none --wait 5 --split yes")[0] == "10m+3:split:silence:1h"
-    assert schema("--payload 242 --wait 5 --release 0.6") == ["10m+3", columns]
+    assert schema("--payload 242 --wait 5 --split no")[1] == columns
     assert (
         "31 days" in uplink("plan", "--columns 1 --period 1d --loss 0 -q", JENA).stderr
     )
-    uplink("plan", "--release 0.6 --split yes", JENA, status=2)
 
 
 def send_keeps_the_stated_silence(_):

@@ -25,10 +25,9 @@ static enum exit_code read_schema(const struct options *options,
                          "remove it, or remove --%s",
                          options->period != NULL ? "period" : "step");
     }
-    if (options->uplink.split != PLANNER_SPLIT_AUTO ||
-        options->uplink.release != 0) {
-        return say_usage("uplink", "--split and --release apply to a proposed "
-                                   "schema; remove them, or remove --schema");
+    if (options->uplink.split != PLANNER_SPLIT_AUTO) {
+        return say_usage("uplink", "--split applies to a proposed schema; "
+                                   "remove it, or remove --schema");
     }
     request->schema = schema;
     return uplink_argument_schema(options, schema);
@@ -50,8 +49,7 @@ static enum exit_code read_request(const struct options *options,
         .fit_rows = options->learn,
         .group = uplink->parity != OPTION_NOT_GIVEN ? uplink->parity
                                                     : PLANNER_ANY_GROUP,
-        .split = uplink->release != 0 ? PLANNER_SPLIT_NO : uplink->split,
-        .states_silence = uplink->release == 0,
+        .split = uplink->split,
         .fits_wait = uplink->wait == OPTION_NOT_GIVEN,
         .firmware = {.rates = rates},
         .spreading_factor =
@@ -67,10 +65,6 @@ static enum exit_code read_request(const struct options *options,
                          "invalid --period value '%s': expected 1ms to 31d, "
                          "such as 30s or 10m",
                          options->period);
-    }
-    if (uplink->release != 0 && uplink->split == PLANNER_SPLIT_YES) {
-        return say_usage("uplink", "release 0.6 cannot split rows; remove "
-                                   "--release or --split");
     }
     if (request->spreading_factor < PLANNER_SPREADING_MIN ||
         request->spreading_factor > PLANNER_SPREADING_MAX) {

@@ -614,9 +614,7 @@ static void warn_of_margin(const struct plan_report *report) {
             : "",
         cause,
         report->request->schema != NULL ? UPLINK_SPLIT_ADVICE
-        : report->request->states_silence
-            ? "plan with --split yes"
-            : "update the firmware, and plan without --release");
+                                        : "plan with --split yes");
 }
 
 static void warn_of_load(const struct plan_report *report) {
@@ -658,8 +656,7 @@ void plan_report_warn(const struct plan_report *report) {
     warn_of_margin(report);
     warn_of_load(report);
     uplink_say_silence(&plan->schema, built_firmware(plan));
-    if (report->request->schema == NULL && report->request->states_silence &&
-        plan->schema.silence_ns == 0) {
+    if (report->request->schema == NULL && plan->schema.silence_ns == 0) {
         say("warning: the sensor can be silent for over 31 days, which a "
             "schema cannot state; use a shorter --wait");
     }

@@ -121,7 +121,7 @@ static int set_group(const struct evaluation *evaluation,
     /* A given text is kept as it is, because its hash identifies it. */
     if (schema->group != group || request->schema == NULL) {
         schema->group = (uint8_t)group;
-        if (request->schema == NULL && request->states_silence) {
+        if (request->schema == NULL) {
             schema->silence_ns = planner_silence_round(
                 planner_silence_ns(schema, evaluation->firmware));
         }
@@ -193,7 +193,7 @@ static int evaluate_uplinks(const struct evaluation *evaluation,
     int result = evaluate_group(evaluation, &plain, 0, 1,
                                 &plan->outcomes[PLANNER_UPLINK]);
 
-    if (request->schema == NULL && request->states_silence) {
+    if (request->schema == NULL) {
         shorten_wait(request, &plain, plan);
     }
     if (result == QRES_OK && request->group == PLANNER_ANY_GROUP &&

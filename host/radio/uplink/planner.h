@@ -221,7 +221,6 @@ struct planner_request {
     size_t fit_rows; /* that are not measured; 0: half, or none with `schema` */
     uint32_t group; /* or PLANNER_ANY_GROUP: the schema's, or as `loss` needs */
     enum planner_split split; /* of a proposed schema */
-    bool states_silence;      /* likewise */
     bool fits_wait;           /* to the sample, because none was given */
     struct planner_firmware firmware;
     unsigned spreading_factor;
