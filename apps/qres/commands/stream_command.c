@@ -4,7 +4,6 @@
  * Program: qres.
  */
 #include <string.h>
-#include <sys/stat.h>
 
 #include "base_platform.h"
 #include "choices.h"
@@ -50,32 +49,6 @@ static int send_all(struct telemetry_ends *ends,
     return output_finish(&out, result, fault);
 }
 
-/* Whether `path` holds the link that release 0.5 created for these samples. */
-static bool has_old_link(const char *path, const struct sample_set *set,
-                         struct telemetry_choice choice) {
-    struct telemetry_link stored = {0};
-    struct telemetry_link old = {0};
-    struct fault ignored = {0};
-    struct stat status;
-    struct input in;
-    bool is_same;
-
-    if (strcmp(path, "-") == 0 || stat(path, &status) != 0 ||
-        !S_ISREG(status.st_mode) ||
-        input_open(&in, path, &ignored) != QRES_OK) {
-        return false;
-    }
-    choice.no_steady = true;
-    is_same = telemetry_link_take(&stored, &in, &ignored) == QRES_OK &&
-              telemetry_link_learn(&old, set, &choice, &ignored) == QRES_OK &&
-              stored.payload_size == old.payload_size &&
-              memcmp(stored.payload, old.payload, old.payload_size) == 0;
-    input_close(&in);
-    telemetry_link_free(&stored);
-    telemetry_link_free(&old);
-    return is_same;
-}
-
 static enum exit_code send_stream(const char *path,
                                   const struct options *options) {
     struct telemetry_choice choice = choice_of_telemetry(options);
@@ -84,21 +57,9 @@ static enum exit_code send_stream(const char *path,
     struct fault fault = {0};
     struct sample_set set;
     const struct sample_choice samples = choice_of_samples(options);
-    const char *link_path =
-        options->udp != NULL && strcmp(options->operands[0], "send") == 0
-            ? options->link
-            : options->output;
     int result = sample_input_load(&set, path, &samples, &fault);
 
     choice.one_way |= options->udp == NULL; /* nobody asks through a pipe */
-    /* A peer with a copy of that link would reject the frames of a new one. */
-    choice.no_steady = result == QRES_OK && options->force &&
-                       has_old_link(link_path, &set, choice);
-    if (choice.no_steady && !options->quiet) {
-        say("%s: keeping this older link, which sends more frames during "
-            "anomalies; delete the file to create a new link for both ends",
-            link_path);
-    }
     if (result == QRES_OK) {
         result = telemetry_link_learn(&link, &set, &choice, &fault);
     }

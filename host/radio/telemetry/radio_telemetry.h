@@ -119,7 +119,6 @@ struct telemetry_choice {
     int stop; /* a descriptor: readable when receiving is to end; 0: none */
     bool one_way;
     bool no_install;
-    bool no_steady; /* a link as release 0.5 created it */
 };
 
 /* What both ends know: the link of packets, bounds, and its packed form. */

@@ -216,10 +216,8 @@ int telemetry_link_learn(struct telemetry_link *own,
                 : 0;
         result = read_heartbeat(choice, &learned.stream.heartbeat, fault);
     }
-    if (!choice->no_steady) {
-        learned.packets.schema.note = (const uint8_t *)QRES_STREAM_STEADY;
-        learned.packets.schema.note_size = sizeof QRES_STREAM_STEADY - 1;
-    }
+    learned.packets.schema.note = (const uint8_t *)QRES_STREAM_STEADY;
+    learned.packets.schema.note_size = sizeof QRES_STREAM_STEADY - 1;
     if (result == QRES_OK) {
         result = pack_link(&learned, fault);
     }
