@@ -180,22 +180,7 @@ bool is_masked_init(const struct options *options) {
     return options->masked || has_shared_noise(options);
 }
 
-/* Release 0.3 ignored these, so scripts may still pass them. */
-static bool is_tolerated(const char *option, enum swarm_action action) {
-    static const char *const names[] = {"nodes", "contacts", "network",
-                                        "round", "kinds",    "neighbours",
-                                        "audit"};
-
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (strcmp(option, names[i]) == 0) {
-            return action == ACTION_INIT || action == ACTION_REPLACE ||
-                   action == ACTION_ROSTER;
-        }
-    }
-    return false;
-}
-
-/* Reports an option that the action would ignore. */
+/* Refuses an option that the action would ignore. */
 static enum exit_code check_options(const struct options *options,
                                     enum swarm_action action) {
     const char *name = swarm_program.commands[action].name;
@@ -226,17 +211,12 @@ static enum exit_code check_options(const struct options *options,
             ((actions >> action & 1) != 0 && !lacks_masking)) {
             continue;
         }
-        if (is_tolerated(option->name, action)) {
-            say("warning: --%s does not apply to %s and is ignored",
-                option->name, name);
-        } else if (lacks_masking && options->epsilon == NULL &&
-                   (options->model != NULL || options->vector != 0)) {
+        if (lacks_masking && options->epsilon == NULL) {
             return say_usage("swarm", "--%s requires --masked or --epsilon E",
                              option->name);
-        } else {
-            return say_usage("swarm", "--%s does not apply to %s; omit it",
-                             option->name, name);
         }
+        return say_usage("swarm", "--%s does not apply to %s; omit it",
+                         option->name, name);
     }
     return EXIT_CODE_DONE;
 }
