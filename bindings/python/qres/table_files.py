@@ -287,9 +287,6 @@ class File(Reader):
         self.kinds[name], self.note.specs[place] = lib.QRES_TEXT, ""
         lib.files_read_as_text(self.file, place)
 
-    def __setstate__(self, state: Any) -> None:
-        """Ignores what pickles of release 0.4 record about the other files."""
-
     def __reduce__(self) -> Any:
         """Other processes open the file again."""
         return reopen, (self.source,
@@ -418,6 +415,6 @@ def portable_options(options: dict[str, Any]) -> dict[str, Any]:
 
 
 def reopen(path: str, data: Optional[bytes], options: dict[str, Any],
-           is_known: bool, *_: Any) -> File:
+           is_known: bool) -> File:
     file = File(path, data, None, options)
     return file.look() if is_known else file

@@ -34,7 +34,6 @@ from .polars_frames import to_polars
 from .pyarrow_tables import to_arrow
 from .sources import ObjectSource, find_urls, is_url
 from .table_files import Choice, File, Reader
-from .table_files import reopen as reopen  # named in pickles of earlier releases
 from .time_warnings import check_range
 from .xarray_frames import to_xarray
 
@@ -60,14 +59,6 @@ class Rows:
         self._reader, self._choice = reader, choice
         self._names = list(choice.names)
         self._arrays: Optional[dict[str, np.ndarray]] = None
-
-    def __setstate__(self, state: dict[str, Any]) -> None:
-        if choices := state.pop("_choices", None):  # release 0.4 had one for each file
-            state["_reader"] = combine_files(state.pop("_files"))
-            state["_choice"] = replace(choices[0], names=state["_names"],
-                                       first=sum(one.first for one in choices),
-                                       end=sum(one.end for one in choices))
-        vars(self).update(state)
 
     def to_numpy(self) -> dict[str, np.ndarray]:
         """Decodes the selection into NumPy arrays.
