@@ -43,12 +43,11 @@ def format_clock(nanoseconds: int) -> str:
 def fit_clock(column: Column, file: "File", place: int) -> bool:
     """Formats new values for the times of day or durations of a text table.
 
-    Returns False if the column has another type. Timestamps on 1970-01-01 are accepted,
-    because release 0.4 returned such a column in that form.
+    Returns False if the column has another type.
     """
     field = file.fields[place]
     if (file.is_typed or field.logical.type not in ("clock", "duration")
-            or column.dtype.kind not in "mM"):
+            or column.dtype.kind != "m"):
         return False
     nulls = column.nulls()
     unit = column.logical.time_unit or np.datetime_data(column.dtype)[0]

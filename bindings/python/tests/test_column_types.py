@@ -119,7 +119,9 @@ def test_append_and_copy_time_of_day(directory):
     with noticed("overlap 2 stored rows"):
         qres.append(stored, frame)
     with noticed("timestamp"):  # the row has no date
-        qres.append(stored, {"Time": np.array(["1970-01-01T00:30"], "M8[ns]")})
+        qres.append(stored, {"Time": np.array([30], "m8[m]")})
+    fails("are timestamps", qres.append, stored,
+          {"Time": np.array(["1970-01-01T00:30"], "M8[ns]")})
     assert qres.open(stored).to_pandas()["Time"].tolist() == TIMES * 2 + TIMES[:1]
     found = qres.open(stored).timestamps
     assert with_notices(found)[0][:4].astype("M8[s]").tolist() == STAMPS * 2
