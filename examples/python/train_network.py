@@ -77,7 +77,6 @@ def run_member(member: int, members: int) -> None:
 
     def report() -> None:
         policy = swarm.policy()
-        assert policy is not None
         digest = hashlib.sha256(b"".join(array.tobytes() for array in together))
         print(f"step {swarm.last.applied_steps if swarm.last else 0}: "
               f"alone {accuracy(alone, test):.1%}, "

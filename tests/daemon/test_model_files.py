@@ -16,13 +16,14 @@ import threading
 import warnings
 import zipfile
 from concurrent.futures import ThreadPoolExecutor
-from http.server import BaseHTTPRequestHandler, HTTPServer
+from http.server import HTTPServer
 from pathlib import Path
 from unittest import mock
 
 import swarm_package
 from committee_swarm import CommitteeSwarm
 from harness import BUILD, NAMES, run_program, tap, wait_until
+from scripted_recorder import POLICY, RecorderHandler
 
 try:
     import numpy as np
@@ -45,25 +46,25 @@ USAGE, IO, DATA = 2, 3, 4  # exit codes
 RANDOM = np.random.default_rng(1)
 
 
-class Handler(BaseHTTPRequestHandler):
+class Handler(RecorderHandler):
     """Acts as a swarm of one member, without quantisation."""
 
     def do_GET(self) -> None:
-        status, content = 200, {
-            "swarm": "s", "step": 3, "round": 3, "members": 1, "contributors": [1],
-            "digest": "ab" * 32, "error": None, "converged": False, "estimate": False,
-            "certified": True, "coefficients": server.z}
         if self.path.endswith("/policy"):
             server.lag -= 1
-            content = {**server.policy, "current": server.lag < 0}
-        elif server.z is None:
-            status, content = 404, {"code": "model", "message": "no global model yet"}
-        body = json.dumps(content).encode()
-        self.wfile.write(b"HTTP/1.1 %d X\r\nContent-Length: %d\r\n\r\n%s"
-                         % (status, len(body), body))
+            return self.respond(200, {**server.policy, "current": server.lag < 0})
+        if server.z is None:
+            return self.respond(404, {"code": "model",
+                                      "message": "no global model yet"})
+        self.respond_with_model({
+            "swarm": "s", "step": 3, "round": 3, "members": 1, "contributors": [1],
+            "digest": "ab" * 32, "error": None, "converged": False, "estimate": False,
+            "certified": True, "coefficients": server.z})
 
     def do_POST(self) -> None:
-        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        body = self.read_submission()
+        if self.path.endswith("/start"):
+            return self.respond(200, {})
         server.posts.append(body)
         server.z = [z + int(c * 2**BITS) for z, c in zip(server.z, body["change"])]
         self.do_GET()
@@ -119,10 +120,9 @@ def serve(initial: dict) -> dict:
     count = len(flatten(initial))
     server.projection = reference.Projection(SEED, count, K, BITS, GAIN)
     server.policy = {
-        "swarm": "s", "protocol": "committee", "weights": count, "coefficients": K,
-        "projection": "fixed", "seed": SEED.hex(), "gain": GAIN / 256, "momentum": 0,
-        "initial": reference.digest(describe(initial)), "norm": 1000, "bits": 4,
-        "fraction_bits": BITS, "masked": False, "step_seconds": 1, "sent_bytes": 0}
+        **POLICY, "weights": count, "coefficients": K, "seed": SEED.hex(),
+        "gain": GAIN / 256, "initial": reference.digest(describe(initial)),
+        "fraction_bits": BITS}
     server.z = [(-5) ** k for k in range(K)]
     server.posts, server.lag = [], 0
     np.savez(WORK / "initial.npz", **initial)
@@ -176,7 +176,7 @@ def check_step(initial: dict, save_initial=np.savez, save_trained=np.savez) -> N
     assert list(load()) == list(load("trained.npz"))
     server.z = advanced
     assert bits(client.average(trained, 0.5)) == bits(load())
-    assert server.posts[0] == server.posts[1]
+    assert server.posts[1] == {**server.posts[0], "parent": "ab" * 32}
 
 
 def every_file_layout_gives_the_reference_bits() -> None:

@@ -7,16 +7,16 @@ responses that a recorder does not give on demand.
 
 from __future__ import annotations
 
-import json
 import sys
 import threading
 import warnings
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
-from http.server import BaseHTTPRequestHandler, HTTPServer
+from http.server import HTTPServer
 
 import swarm_package
 from harness import BUILD, HANG_LIMIT_S, NAMES, free_ports, tap, wait_until
+from scripted_recorder import POLICY, RecorderHandler
 from swarm_package import ROOT, raises
 from vector_swarm import MODEL, Swarm
 
@@ -43,12 +43,8 @@ def small_model() -> dict:
             "norm": {"running_var": np.ones(3, "f4"), "count": np.array(2**62 + 1)}}
 
 
-class Handler(BaseHTTPRequestHandler):
+class Handler(RecorderHandler):
     """A recorder whose swarm adds each change to the coefficients."""
-
-    def respond(self, status: int, content: object) -> None:
-        self.wfile.write(b"HTTP/1.0 %d X\r\n\r\n" % status
-                         + json.dumps(content).encode())
 
     def do_GET(self) -> None:
         server = self.server
@@ -59,14 +55,16 @@ class Handler(BaseHTTPRequestHandler):
             return self.respond(200, {**server.policy, "current": server.lag < 0})
         if server.model is None or server.lag >= 0:
             return self.respond(404, {"code": "model", "message": "no model"})
-        self.respond(200, {"swarm": "s", "step": 3, "round": 3, "members": 3,
-                           "contributors": [1, 2, 3], "digest": "ab" * 32,
-                           "error": None, "converged": False, "estimate": False,
-                           **server.model})
+        self.respond_with_model({
+            "swarm": "s", "step": 3, "round": 3, "members": 3,
+            "contributors": [1, 2, 3], "digest": "ab" * 32, "error": None,
+            "converged": False, "estimate": False, **server.model})
 
     def do_POST(self) -> None:
         server = self.server
-        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        body = self.read_submission()
+        if self.path == f"{MODEL}/start":
+            return self.respond(200, {})
         server.posts.append((self.path, body))
         if server.script:
             return self.respond(*server.script.pop(0))
@@ -79,10 +77,8 @@ class Handler(BaseHTTPRequestHandler):
 def scripted(**policy):
     with HTTPServer(("127.0.0.1", 0), Handler) as server:
         server.policy = {
-            "swarm": "s", "protocol": "committee", "weights": 6, "coefficients": 6,
-            "projection": "fixed", "seed": SEED.hex(), "gain": 1, "fraction_bits": 8,
-            "initial": digest([small_model()["w"]]), "masked": False,
-            "step_seconds": 10, "sent_bytes": 0, **policy}
+            **POLICY, "weights": 6, "coefficients": 6, "seed": SEED.hex(),
+            "initial": digest([small_model()["w"]]), "step_seconds": 10, **policy}
         server.model, server.lag, server.posts, server.script = None, 0, [], []
         threading.Thread(target=server.serve_forever, args=(0.01,)).start()
         try:
@@ -215,7 +211,7 @@ def other_models_are_refused() -> None:
                                (w + 2.0**23, "diverged"),
                                (np.full(w.shape, 1e308), "diverged")):
             raises(ValueError, message, client.average, other)
-        for bad in [0] * 5, [0.5] * 6, [2**31] * 6, None:
+        for bad in [0] * 5, [0] * 7, []:
             server.model = {"coefficients": bad}
             raises(ConnectionError, "unexpected response", client.model)
         server.policy["seed"] = "00" * 16
@@ -262,7 +258,8 @@ def old_swarms_accept_the_new_calls() -> None:
             assert (client.average(w * np.nan, loss=np.nan, examples=0) == w + 1).all()
         with notice("no evaluations"):
             assert client.evaluate({"accuracy": 0.5}) is None
-        assert [sorted(body) for _, body in server.posts] == [["change", "initial"]] * 2
+        assert [sorted(body) for _, body in server.posts] == [
+            ["change", "initial", "parent"]] * 2
         assert server.posts[1][1]["change"] == [0] * 6
         assert (client.last.metrics, client.last.abstained) == ({}, ())
     raises(ValueError, "inherits get_parameters", qres.save_weights, WORK / "none", [])
@@ -294,14 +291,34 @@ def start_waits_for_peers_but_not_forever() -> None:
             assert (client.start(w, timeout=0.1) == w).all() and client.last is None
 
 
-def start_accepts_release_0_4() -> None:
-    with scripted() as (server, client):
-        server.policy = None
-        assert client.start([1.0], timeout=0) == [1] and client.policy() is None
+def start_ignores_an_estimate() -> None:
+    with scripted(protocol="gossip", projection="none", weights=1, coefficients=1,
+                  binary=False) as (server, client):
         server.model = {"weights": [2], "estimate": True}
         assert client.start([1.0], timeout=0) == [1]
         server.model, server.lag = {"weights": [2]}, 3
         assert client.start([1.0], HANG_LIMIT_S) == [2] and not client.last.certified
+
+
+def old_recorders_are_refused() -> None:
+    """Release 0.4 has no policy route, and 0.5 and 0.6 send only some fields."""
+    w = small_model()["w"]
+    since_0_7 = {"extended", "early_steps", "metrics_max", "deadline_seconds",
+                 "applied_steps", "binary"}
+    since_0_6 = since_0_7 | {"carries_loss", "weighted", "paced", "waiting"}
+    for absent in None, since_0_6, since_0_7:
+        with scripted() as (server, client):
+            current = server.policy
+            server.policy = absent and {key: current[key]
+                                        for key in current.keys() - absent}
+            server.model = {"weights": [0] * 6}
+            for call in client.policy, client.model, client.local_view, client.history:
+                raises(ConnectionError, "upgrade qresd", call)
+            for call in client.start, client.average:
+                raises(ConnectionError, "upgrade qresd", call, w)
+            assert server.posts == []
+            server.policy, server.model = current, None
+            assert (client.average(client.start(w) + 1) == w + 1).all()
 
 
 def long_steps_outlast_proxies() -> None:
@@ -396,7 +413,8 @@ CASES = (projection_matches_the_golden_vectors, layouts_match_the_reference,
          old_swarms_accept_the_new_calls, changed_integer_arrays_are_named,
          weight_files_restore_the_model, other_models_are_refused,
          only_the_local_change_is_submitted, start_waits_for_peers_but_not_forever,
-         start_accepts_release_0_4, long_steps_outlast_proxies,
+         start_ignores_an_estimate, old_recorders_are_refused,
+         long_steps_outlast_proxies,
          consumed_change_is_discarded, million_weights_survive_a_restart,
          start_works_with_vector_swarms)
 

@@ -15,10 +15,11 @@ import threading
 from collections import OrderedDict
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
-from http.server import BaseHTTPRequestHandler, HTTPServer
+from http.server import HTTPServer
 
 import swarm_package
 from harness import BUILD, HANG_LIMIT_S, NAMES, free_ports, run_program, tap, wait_until
+from scripted_recorder import POLICY, RecorderHandler
 from swarm_package import raises
 from vector_swarm import MODEL, Swarm
 
@@ -31,6 +32,7 @@ TOKEN = "0123456789abcdef"
 FIELDS = {"swarm": "s", "step": 3, "round": 19, "members": 5,
           "contributors": [1, 2, 3, 4, 5], "digest": "ab" * 32, "error": None,
           "converged": False, "estimate": False}
+GOSSIP = {**POLICY, "protocol": "gossip", "projection": "none", "binary": False}
 
 
 def response(status: int, content: object) -> bytes:
@@ -38,11 +40,14 @@ def response(status: int, content: object) -> bytes:
     return b"HTTP/1.1 %d X\r\nContent-Length: %d\r\n\r\n%s" % (status, len(body), body)
 
 
-class Handler(BaseHTTPRequestHandler):
+class Handler(RecorderHandler):
     """Sends the scripted responses, and then echoes the weights as a model."""
 
+    def do_GET(self) -> None:
+        self.wfile.write(server.policy_response)
+
     def do_POST(self) -> None:
-        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        body = self.read_submission()
         server.requests.append((self.path, body))
         self.wfile.write(server.script.pop(0) if server.script else
                          response(200, {**FIELDS, "weights": body["weights"]}))
@@ -52,8 +57,9 @@ server = HTTPServer(("127.0.0.1", 0), Handler)
 SCRIPTED = f"http://127.0.0.1:{server.server_port}"
 
 
-def script(*responses: bytes) -> None:
+def script(*responses: bytes, policy: bytes = b"") -> None:
     server.script, server.requests = list(responses), []
+    server.policy_response = policy or response(200, GOSSIP)
 
 
 def command(url: str, *words: str, text: str = "") -> subprocess.CompletedProcess[str]:
@@ -168,13 +174,15 @@ def clients_repeat_only_temporary_failures(_: Swarm) -> None:
     script(busy, busy)
     raises(TimeoutError, "restarting", qres.Swarm(SCRIPTED, timeout=0).average, [1])
     fails(command(SCRIPTED, "average", "--timeout", "0", text="1"), 3, "restarting")
-    for other in (b"SSH-2.0\r\n", response(200, "page"), response(302, {}),
-                  response(404, {"code": "path", "message": "no such path"}),
-                  response(200, {**FIELDS, "weights": ["x"]})):
-        script(other, other)
+    # Python recognises some of these servers by the policy, and submits nothing.
+    for other, submissions in (
+            (b"SSH-2.0\r\n", 1), (response(200, "page"), 1), (response(302, {}), 2),
+            (response(404, {"code": "path", "message": "no such path"}), 1),
+            (response(200, {**FIELDS, "weights": ["x"]}), 2)):
+        script(other, other, policy=other)
         raises(ConnectionError, "qresd", qres.Swarm(SCRIPTED).average, [1])
         fails(command(SCRIPTED, "average", text="1"), 3, "qresd")
-        assert len(server.requests) == 2
+        assert len(server.requests) == submissions
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         url = f"127.0.0.1:{closed.getsockname()[1]}"

@@ -63,7 +63,7 @@ class SwarmAccessError(QresError, PermissionError):
 
 
 class SwarmConnectionError(QresError, ConnectionError):
-    """The recorder cannot be reached, or the server is not a recorder."""
+    """The recorder is unreachable or too old, or the server is not a recorder."""
 
 
 class SwarmTimeoutError(QresError, TimeoutError):

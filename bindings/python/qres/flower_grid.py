@@ -139,7 +139,7 @@ class SwarmGrid(ListingGrid):
         self._initial: Arrays = load_weights(initial_path())
         self._newest = self._swarm.start(self._initial)
         policy = self._swarm.policy()
-        if policy is None or not policy.weighted or not policy.extended:
+        if not policy.weighted or not policy.extended:
             raise Refusal("a Flower app requires a swarm from `qres swarm create "
                           "--flower`, without --untrusted, --microcontrollers or "
                           "--block-epsilon; for other swarms, use qres.train_flower()")
@@ -300,19 +300,17 @@ class SwarmGrid(ListingGrid):
             self._refuse_untrained()
         if self.round > self._earlier_steps:
             self._record.save()
-            if self.policy.group and message is not None and (
-                    policy := self._swarm.policy()) and model:
-                self._counted.add(not set(policy.group).isdisjoint(model.contributors))
+            if self.policy.group and message is not None and model:
+                group = self._swarm.policy().group
+                self._counted.add(not set(group).isdisjoint(model.contributors))
         return unpack_metrics(model.metrics) if model else {}
 
     def _is_applied(self, step: int) -> bool:
         """Also catches up, so that no time is spent on training an outdated model."""
-        if self.applied_steps < step:
-            policy = self._swarm.policy()
-            if policy is not None and (policy.applied_steps or 0) >= step:
-                self._swarm.start(self._initial)
-                if self._swarm.last is not None:
-                    self._newest = self._swarm.last.weights_like(self._newest)
+        if self.applied_steps < step <= self._swarm.policy().applied_steps:
+            self._swarm.start(self._initial)
+            if self._swarm.last is not None:
+                self._newest = self._swarm.last.weights_like(self._newest)
         return self.applied_steps >= step
 
     def _find_model(self) -> SwarmModel | None:

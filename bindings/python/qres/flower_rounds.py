@@ -77,8 +77,8 @@ class SwarmRounds:
     def __init__(self, swarm: Swarm) -> None:
         policy = swarm.policy()
         self.swarm = swarm
-        self._metrics_max = policy.metrics_max if policy else 0
-        self._is_extended = bool(policy and policy.extended)
+        self._metrics_max = policy.metrics_max
+        self._is_extended = policy.extended
         self._dropped: set[str] = set()
         self._evaluated_step: int | None = None
 

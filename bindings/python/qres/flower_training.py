@@ -237,7 +237,7 @@ def train_flower(client: Any, steps: int, *, config: Config = None,
     history: list[FlowerStep] = []
     if share_evaluation is None:
         share_evaluation = (not isinstance(member, FlowerClient)
-                            or getattr(swarm.policy(), "early_steps", False))
+                            or swarm.policy().early_steps)
 
     def settings(given: Config, step: int) -> Mapping[str, Any]:
         return given(step) if callable(given) else given or {}

@@ -1,11 +1,10 @@
 """model_api.py: the requests and responses of a recorder's /api/v1/model.
 
-docs/openapi.json describes them. Values travel in binary form if the recorder has it.
+docs/openapi.json describes them. Projected values travel in binary form.
 """
 
 from __future__ import annotations
 
-import base64
 import json
 import math
 import time
@@ -24,7 +23,7 @@ from .errors import (
     notify,
 )
 from .projected_model import ProjectedModel
-from .projection import COEFFICIENT_MAX, EXACT_BITS
+from .projection import EXACT_BITS
 from .recorder_http import TIMEOUT_MIN_S, RecorderHttp, is_binary, read_refusal
 from .swarm_arguments import START_FIRST
 from .swarm_results import SwarmEvaluation, SwarmHistoryEntry, SwarmModel, SwarmPolicy
@@ -33,7 +32,6 @@ from .weights import Array, concatenate
 Fields = dict[str, Any]
 Response = tuple[int, bytes]
 
-LISTED_MAX = 8192  # coefficients; more are packed, which QRES 0.5 does not support
 CHECKED_S = 0.5  # for which a recorder is taken to stay in its swarm
 EXCLUDED = "it needs a new join file"  # in the messages of a revoked or banned node
 
@@ -51,35 +49,19 @@ def value_type(policy: SwarmPolicy) -> str:
 
 
 def encode(body: Fields, policy: SwarmPolicy | None) -> bytes:
-    """Returns a submission in the best form that the recorder accepts."""
+    """Returns a submission, in binary form if its change is an array."""
     change = body.get("change")
-    if policy is not None and isinstance(change, np.ndarray):
-        body = {name: value for name, value in body.items() if name != "change"}
-        values = change.astype(value_type(policy), copy=False)
-        if policy.binary:
-            head = encode(body, None)
-            return b"".join([len(head).to_bytes(4, "little"), head, values.data])
-        if len(change) > LISTED_MAX:
-            body["packed_change"] = base64.b64encode(values.data).decode()
-        else:
-            body["change"] = (change * 2.0**-policy.fraction_bits).tolist()
-    return json.dumps(body, separators=(",", ":")).encode()
+    if policy is None or not isinstance(change, np.ndarray):
+        return json.dumps(body, separators=(",", ":")).encode()
+    head = encode({name: body[name] for name in body if name != "change"}, None)
+    values = change.astype(value_type(policy), copy=False)
+    return b"".join([len(head).to_bytes(4, "little"), head, values.data])
 
 
 def read_coefficients(model: Fields, policy: SwarmPolicy) -> Array:
-    """Returns the coefficients in a recorder's response, or raises ValueError."""
-    if "_values" in model:
-        # The copy is aligned, which makes arithmetic faster.
-        values = np.frombuffer(model["_values"], value_type(policy)).copy()
-    elif policy.bits == EXACT_BITS:
-        values = np.array(model["exact_coefficients"], dtype=float)
-    elif "packed_coefficients" in model:
-        values = np.frombuffer(base64.b64decode(model["packed_coefficients"]), "<i4")
-    elif all(isinstance(each, int) and ~COEFFICIENT_MAX <= each <= COEFFICIENT_MAX
-             for each in model["coefficients"]):
-        values = np.array(model["coefficients"])
-    else:
-        raise ValueError("invalid coefficients")
+    """Returns the coefficients in a binary response, or raises ValueError."""
+    # The copy is aligned, which makes arithmetic faster.
+    values = np.frombuffer(model["_values"], value_type(policy)).copy()
     if values.dtype.kind == "f" and not np.isfinite(values).all():
         raise ValueError("invalid coefficients")
     return values
@@ -107,7 +89,7 @@ def read_outcome(fields: Fields) -> Fields:
 
 
 def known_fields(kind: Any, fields: Fields) -> Fields:
-    """Omits the fields of newer recorders. Those that older ones lack have defaults."""
+    """Omits the fields of newer recorders. Optional ones have defaults."""
     return {name: fields[name] for name in kind.__dataclass_fields__ if name in fields}
 
 
@@ -118,25 +100,21 @@ class ModelApi:
         self._http = http
         self._notices: set[str] = set()
         self._checked_at = -math.inf
+        self._is_supported = False  # until a policy shows the recorder's release
         self.policy: SwarmPolicy | None = None
         self.projected: ProjectedModel | None = None
 
-    def get_policy(self, timeout: float | None) -> SwarmPolicy | None:
+    def get_policy(self, timeout: float | None) -> SwarmPolicy:
         self._checked_at = -math.inf
-        response = self._http.request("/policy", None, timeout)
-        if response[0] == 404:
-            return None
-        fields = self._read_fields(response)
+        fields = self._read_fields(self._request_policy(timeout))
         with self._reading():
             fields["group"] = tuple(fields.get("group", ()))
             return SwarmPolicy(**known_fields(SwarmPolicy, fields))
 
     def get_history(self, query: str, timeout: float | None) -> list[SwarmHistoryEntry]:
-        response = self._http.request(f"/history{query}", None, timeout)
-        if response[0] == 404:
-            raise UsageError(f"{self._http.url}: the recorder keeps no history; "
-                             "upgrade it")
-        fields = self._read_fields(response)
+        self._check_release(timeout)
+        fields = self._read_fields(
+            self._http.request(f"/history{query}", None, timeout))
         with self._reading():
             return [SwarmHistoryEntry(**known_fields(SwarmHistoryEntry, {
                 **each, **read_outcome(each),
@@ -175,17 +153,36 @@ class ModelApi:
 
     def _request(self, query: str, content: bytes | None,
                  timeout: float | None) -> Response:
-        if self.projected is None:
-            return self._http.request(query, content, timeout)
         started = time.monotonic()
+        if self.projected is None:
+            self._check_release(timeout)
         # Early steps are too short for a second request each.
-        if not (self.projected.policy.early_steps
-                and started < self._checked_at + CHECKED_S):
+        elif not (self.projected.policy.early_steps
+                  and started < self._checked_at + CHECKED_S):
             self._check_swarm(timeout)
         if timeout:
             timeout = max(timeout - (time.monotonic() - started), TIMEOUT_MIN_S)
+        if self.projected is None:
+            return self._http.request(query, content, timeout)
         return self._http.request(query, content, timeout, binary=True,
                                   before_retry=self._check_swarm)
+
+    def _request_policy(self, timeout: float | None) -> Response:
+        """Refuses a recorder that lacks this route, or the field that 0.7 added."""
+        status, content = response = self._http.request("/policy", None, timeout)
+        fields = self._read_fields(response) if status == 200 else {}
+        self._is_supported = "binary" in fields
+        lacks_route = status == 404 and read_refusal(content)[0] == "path"
+        if lacks_route or ("protocol" in fields and not self._is_supported):
+            raise SwarmConnectionError(
+                f"{self._http.url}: this is not a recorder of QRES 0.7 or later; "
+                "upgrade qresd, or correct the URL")
+        return response
+
+    def _check_release(self, timeout: float | None) -> None:
+        """For calls without `Swarm.start`. Their own request reports other refusals."""
+        if not self._is_supported:
+            self._request_policy(timeout)
 
     def _check_swarm(self, timeout: float | None) -> None:
         """A new swarm may have the same initial weights, but it has another seed."""

@@ -82,7 +82,7 @@ def initial_path() -> str:
 
 def tracks_submissions(policy: SwarmPolicy) -> bool:
     """Whether the recorder withdraws changes and recognises retries by their parent."""
-    return policy.protocol == "committee" and policy.carries_loss is not None
+    return policy.protocol == "committee"
 
 
 class Swarm:
@@ -99,7 +99,7 @@ class Swarm:
     in seconds; with None, the call waits for eight training steps and at least a
     minute, and longer while steps wait for members that are training. In a `steps`
     loop, it then warns and keeps waiting. Proxy settings in the environment are
-    ignored. Use one object per thread.
+    ignored. Use one object per thread. The recorder must run QRES 0.7 or later.
     See [Train your own model](../guides/train-your-own-model.md).
 
     Attributes:
@@ -189,13 +189,13 @@ class Swarm:
             wait_s = CATCH_UP_S
         self._http.allow_startup(wait_s)
         policy, projected = self.policy(), None
-        if policy is not None and policy.projection != "none":
+        if policy.projection != "none":
             projected = ProjectedModel(policy, initial)
             initial = cast(Weights, with_own_statistics(initial))
             weights = fill(initial, projected.base)
         else:
             vector = flatten(initial)
-            if policy is not None and len(vector) != policy.weights:
+            if len(vector) != policy.weights:
                 raise UsageError(f"got {len(vector)} weights, but swarm {policy.swarm} "
                                  f"has {policy.weights}; use the same model on all "
                                  "members")
@@ -204,7 +204,7 @@ class Swarm:
                       and self._submissions == self._submissions_at_start)
         if only_reads:
             self._lease.release()
-        elif policy is not None and tracks_submissions(policy):
+        elif tracks_submissions(policy):
             # A client without write access is refused, but may still read models.
             with suppress(OSError, HTTPException):
                 self._http.exchange("/start", b"{}", RESPONSE_S)
@@ -235,7 +235,7 @@ class Swarm:
 
         Raises:
             UsageError: One of those calls is missing, or the swarm does not count
-                applied steps, as with gossip or a recorder of QRES 0.5.
+                applied steps, as with gossip.
         """
         if self._policy is None or not tracks_submissions(self._policy):
             raise UsageError("steps() requires a swarm from `qres swarm create`, and a "
@@ -330,7 +330,7 @@ class Swarm:
                 after eight steps.
             SwarmAccessError: The token is missing or wrong, or the recorder is
                 read-only.
-            SwarmConnectionError: The recorder cannot be reached.
+            SwarmConnectionError: The recorder cannot be reached, or is too old.
         """
         timeout = self.timeout if timeout is None else check_timeout(timeout)
         if isinstance(weights, ClassSums):
@@ -478,7 +478,7 @@ class Swarm:
             limit: Lists only this many of the newest models.
 
         Raises:
-            UsageError: The recorder is in a gossip swarm, or runs QRES 0.5 or earlier.
+            UsageError: The recorder is in a gossip swarm.
         """
         query = "" if limit is None else f"?limit={check_integer('limit', limit, 1)}"
         return self._api.get_history(query, self.timeout)
@@ -491,8 +491,8 @@ class Swarm:
         """
         return self._api.get_model("?view=local", self.timeout)
 
-    def policy(self) -> SwarmPolicy | None:
-        """Returns the swarm's parameters, or None if the recorder runs QRES 0.4."""
+    def policy(self) -> SwarmPolicy:
+        """Returns the swarm's parameters."""
         return self._api.get_policy(self.timeout)
 
     def _average_sums(self, sums: ClassSums, timeout: float | None) -> ClassSums:
@@ -502,20 +502,20 @@ class Swarm:
         zeros = np.zeros(sums.matrix.shape)
         if self._policy is None:
             self._http.allow_startup(CATCH_UP_S)
-            policy = self.policy()
-            has_file = policy is not None and policy.projection != "none"
+            has_file = self.policy().projection != "none"
             self.start(load_weights(initial_path()) if has_file else zeros)
         body = ({"change": sums.matrix.ravel().tolist()} if self._projected is None
                 else self._projected.make_sums_submission(sums.matrix))
         model = self.model()
         self._submissions += 1
         if model is None:
-            if (policy := self.policy()) is not None and policy.has_sums:
+            policy = self.policy()
+            if policy.has_sums:
                 notify("nothing was submitted: waiting for the model with this "
                        "member's earlier sums. If you have changed the features or "
                        "classes since, create a new swarm")
             else:
-                announce_release(sums, policy.privacy_blocks if policy else 0, timeout)
+                announce_release(sums, policy.privacy_blocks, timeout)
             try:
                 model = self._submit(
                     {**body, "parent": "0" * 64, "privacy_unit": "block"}, timeout)
@@ -612,8 +612,7 @@ class Swarm:
                         raise EvaluationAbandoned(find_cause(late)) from None
                     if self._last_step:
                         raise
-                    policy = self._api.get_policy(0)
-                    if policy is None or not policy.waiting:
+                    if not self._api.get_policy(0).waiting:
                         raise
                     if awaited := AWAITED.search(str(late)):
                         self._api.notify_once(
@@ -692,9 +691,6 @@ class Swarm:
         if "metrics" in report and not (policy and policy.extended):
             self._api.notify_once(f"metrics are ignored; they require {NEW_SWARM}")
             del report["metrics"]
-        if report and policy is not None and policy.carries_loss is None:
-            self._api.notify_once("a recorder of QRES 0.5 ignores loss and examples")
-            return {}
         return report
 
     def _catch_up(self, projected: ProjectedModel | None,
@@ -703,15 +699,15 @@ class Swarm:
         while True:
             is_late = time.monotonic() >= deadline
             policy = self.policy()
-            if policy is None or policy.current or is_late:
+            if policy.current or is_late:
                 model = self._api.get_first_model(projected, self.timeout)
                 if model is not None and model.estimate:
                     model = None
                 # A gossip node cannot tell whether its peers have a model.
-                if model or is_late or (policy and policy.protocol != "gossip"):
+                if model or is_late or policy.protocol != "gossip":
                     break
             time.sleep(RETRY_INTERVAL_S)
-        if policy is not None and not policy.current:
+        if not policy.current:
             notify(f"{self.url}: the recorder has not caught up with a peer after "
                    f"{wait_s:g} s, so its model may be out of date; unless it is the "
                    "first member, check `qres node status`")

@@ -33,8 +33,7 @@ class SwarmPolicy:
         current: Whether the recorder has caught up with its peers.
         sent_bytes: The bytes that it has sent to them, including all headers.
         transition_proofs: Whether a change must be trained from the newest model.
-        carries_loss: Whether the `loss` given to `average` enters the model. None if
-            the recorder runs QRES 0.5.
+        carries_loss: Whether the `loss` given to `average` enters the model.
         weighted: Whether members count in proportion to their `examples`.
         paced: Whether steps wait for members that are training.
         waiting: Whether they do so now, or `qres swarm run` supervises this member.
@@ -45,8 +44,7 @@ class SwarmPolicy:
         metrics_max: The number of named metrics that a member can report at once.
         deadline_seconds: How long a step waits for members that are training. None if
             this follows their usual training time, or the swarm is not extended.
-        applied_steps: The applied steps of the recorder's model. None with a recorder
-            of QRES 0.6 or earlier.
+        applied_steps: The applied steps of the recorder's model.
         binary: Whether the recorder accepts and sends values in binary form.
         privacy_blocks: The declared number of blocks of a budget per block, or 0.
         group: The node numbers of this member's group, including its own. It is empty
@@ -69,19 +67,20 @@ class SwarmPolicy:
     step_seconds: float
     current: bool = field(compare=False)
     sent_bytes: int = field(compare=False)
-    transition_proofs: bool = False
-    carries_loss: bool | None = field(default=None, compare=False)
-    weighted: bool = field(default=False, compare=False)
-    paced: bool = field(default=False, compare=False)
-    waiting: bool = field(default=False, compare=False)
-    bits: int = field(default=0, compare=False)
+    transition_proofs: bool
+    carries_loss: bool = field(compare=False)
+    weighted: bool = field(compare=False)
+    paced: bool = field(compare=False)
+    waiting: bool = field(compare=False)
+    bits: int = field(compare=False)
+    extended: bool = field(compare=False)
+    early_steps: bool = field(compare=False)
+    metrics_max: int = field(compare=False)
+    deadline_seconds: float | None = field(compare=False)
+    applied_steps: int = field(compare=False)
+    binary: bool = field(compare=False)
+    # The recorder sends these only with a privacy budget or masked groups.
     has_sums: bool = field(default=False, compare=False)
-    extended: bool = field(default=False, compare=False)
-    early_steps: bool = field(default=False, compare=False)
-    metrics_max: int = field(default=0, compare=False)
-    deadline_seconds: float | None = field(default=None, compare=False)
-    applied_steps: int | None = field(default=None, compare=False)
-    binary: bool = field(default=False, compare=False)
     privacy_blocks: int = field(default=0, compare=False)
     group: tuple[int, ...] = field(default=(), compare=False)
     group_id: int = field(default=0, compare=False)
@@ -127,7 +126,7 @@ class SwarmModel:
         certified: Whether a quorum of aggregators signed the model. It is false in a
             gossip swarm, where a network partition can produce two models.
         applied_steps: The number of steps that changed the model, whereas `step` also
-            counts idle ones. None in a gossip swarm or with a recorder of QRES 0.5.
+            counts idle ones. None in a gossip swarm.
         loss: The weighted mean of the contributors' losses, or None. It is the median
             if the members do not trust each other.
         metrics: The metrics that they gave to `Swarm.average`, combined like the loss.
@@ -199,6 +198,6 @@ class SwarmHistoryEntry:
     loss: float | None
     error: float | None
     discarded: bool | None
-    metrics: dict[str, float] = field(default_factory=dict, hash=False)
-    abstained: tuple[int, ...] = ()
-    evaluation: SwarmEvaluation | None = None
+    metrics: dict[str, float] = field(hash=False)
+    abstained: tuple[int, ...]
+    evaluation: SwarmEvaluation | None

@@ -16,7 +16,6 @@ from contextlib import suppress
 from .recorder_http import RecorderHttp
 
 RENEWAL_S = 2.0  # the recorder grants 10 s at a time
-REFUSAL = b"HTTP/1.1 400"  # of state=attached, by an older recorder
 
 
 class TrainerLease:
@@ -69,7 +68,7 @@ class TrainerLease:
             if self._is_attached:
                 self._is_attached = False
                 self._report("detached")
-                if self._read_answer() is None:
+                if self._is_request_open():
                     self._report("detached")  # the first may have overtaken the request
                 self._close_request()
 
@@ -98,24 +97,21 @@ class TrainerLease:
                 and isinstance(getattr(sys, "last_value", None), Exception)):
             self.report_failure()
 
-    def _read_answer(self) -> bytes | None:
-        """Returns the start of the response, empty if it was cut, or None if open."""
+    def _is_request_open(self) -> bool:
+        """False once a response has begun, or the connection has closed."""
         if self._request is None:
-            return b""
+            return False
         try:
             self._request.sock.settimeout(0)
-            return bytes(self._request.sock.recv(len(REFUSAL)))
-        except (BlockingIOError, ssl.SSLWantReadError):
-            return None
-        except OSError:
-            return b""
+            self._request.sock.recv(1)
+        except OSError as failure:
+            return isinstance(failure, (BlockingIOError, ssl.SSLWantReadError))
+        return False
 
     def _keep_request(self) -> None:
         """Opens the request, also after a restart of the recorder."""
-        answer = self._read_answer()
-        if answer is not None:
+        if not self._is_request_open():
             self._close_request()
-            self._is_attached &= answer != REFUSAL
         with suppress(OSError, http.client.HTTPException):
             if self._is_attached and self._request is None:
                 self._request = self._recorder.send(self._query("attached"), b"{}",
