@@ -74,7 +74,7 @@ def first_model_is_trained_and_exported(trial: Trial) -> None:
 
 def model_is_evaluated(trial: Trial) -> None:
     """The section's block replaces the last line of the first script's loop."""
-    (block,) = re.findall(r"(?s)```python\n(.*?)```", read_section("Evaluate the model"))
+    block = read_section("Evaluate the model").split("```")[1].removeprefix("python\n")
     own = "x_test, y_test, accuracy = x, y, lambda *_: member / 4\n"
     section = re.sub(r"    model = swarm.average.*\n",
                      textwrap.indent(own + block, "    "),

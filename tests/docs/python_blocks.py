@@ -94,7 +94,7 @@ def main():
     pages = sys.argv[2:] or [
         "README.md", "bindings/python/README.md",
         *sorted(str(page.relative_to(TREE)) for page in TREE.glob("docs/**/*.md"))]
-    blocks = {page: list(list_blocks(page)) for page in pages if page not in SWARM_PAGES}
+    blocks = {page: [*list_blocks(page)] for page in pages if page not in SWARM_PAGES}
     return tap.run([tap.Chain(partial(open_page, page), cases)
                     for page, cases in blocks.items() if cases])
 

@@ -14,9 +14,9 @@ def read(text):
     text = re.sub(r"(?m)^#.*\n?", "", text)
     for paragraph in filter(None, map(str.strip, re.split(r"\n(?=\S)", text))):
         if not (entry := ENTRY.fullmatch(paragraph)):
-            raise ValueError(f"{paragraph.splitlines()[0]!r}: expected 'PART/CASE: ' and "
-                             "the gain, then '  upgrade: ' and the step, then indented "
-                             "differences")
+            raise ValueError(f"{paragraph.splitlines()[0]!r}: expected 'PART/CASE: ' "
+                             "and the gain, then '  upgrade: ' and the step, then "
+                             "indented differences")
         lines = entry[2].strip().split("\n")
         cases.setdefault(entry[1], []).extend(map(str.strip, lines))
     return cases

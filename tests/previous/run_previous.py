@@ -29,6 +29,7 @@ HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(ROOT / "tests/support"))
 import tap  # noqa: E402
 
+RUN_INSTALLED = ROOT / "bindings/python/tests/run_installed.sh"
 LAG_LIMIT_S = 120  # for a recorder in the background to store a row
 HANG_LIMIT_S = 1800
 
@@ -46,8 +47,8 @@ def list_failures(command):
     """Runs a script that prints TAP, and returns a line for each failed case."""
     done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True,
                           errors="backslashreplace", timeout=HANG_LIMIT_S)
-    failures = [f"{name} {line}" for name, lines in python_rules.read_results(done).items()
-                for line in lines]
+    cases = python_rules.read_results(done)
+    failures = [f"{name} {line}" for name, lines in cases.items() for line in lines]
     if failures:
         tap.comment(done.stdout + done.stderr)
     return failures
@@ -89,7 +90,7 @@ class Release:
 
     def run_python_blocks(self):
         self.require_wheel()
-        return list_failures([ROOT / "bindings/python/tests/run_installed.sh", self.venv,
+        return list_failures([RUN_INSTALLED, self.venv,
                               ROOT / "tests/docs/python_blocks.py", self.tree])
 
     def run_training_scripts(self):
@@ -149,7 +150,7 @@ class Release:
     def run_script(self, path, **variables):
         arguments = [self.tree, self.build / "qres"]
         return subprocess.run(
-            [ROOT / "bindings/python/tests/run_installed.sh", self.venv, path,
+            [RUN_INSTALLED, self.venv, path,
              *(["100"] if path.stem == "test_frames" else arguments)],
             env=dict(os.environ, PREVIOUS_WORDING=self.tree / "wording", **variables),
             stdin=subprocess.DEVNULL, capture_output=True, errors="backslashreplace",
