@@ -167,21 +167,6 @@ static size_t count_lists(const struct transfer *io) {
 
 /* ---- saving ------------------------------------------------------------- */
 
-/* Otherwise releases 0.5 and 0.6 can read the state. */
-static bool needs_version_3(const struct uplink_device *device) {
-    for (size_t kind = 0; kind < UPLINK_LIST_COUNT; kind++) {
-        for (size_t i = 0; i < device->lists[kind].count; i++) {
-            if (kind == UPLINK_PIECES ||
-                uplink_has(device->lists[kind].items[i],
-                           UPLINK_COUNTED | UPLINK_JOINED)) {
-                return true;
-            }
-        }
-    }
-    return device->stats.dropped_rows != 0 || device->stats.cannot_split ||
-           device->stats.last_slow_ns != 0;
-}
-
 static void save_device(struct transfer *io, struct uplink_device device) {
     (void)text(io, device.stats.device, UPLINK_DEVICE_NAME_MAX);
     transfer_device(io, &device);
@@ -198,15 +183,11 @@ static void save_device(struct transfer *io, struct uplink_device device) {
 
 int uplink_receiver_save(const struct uplink_receiver *receiver,
                          struct qres_buffer *out) {
-    struct transfer io = {.out = out, .version = 2};
+    struct transfer io = {.out = out, .version = VERSION};
     size_t count = 0;
 
     for (size_t check = 0; check < UPLINK_CHECK_COUNT; check++) {
         count += receiver->schemas[check] != NULL;
-    }
-    for (size_t i = 0; i < receiver->devices.count; i++) {
-        io.version =
-            needs_version_3(receiver->devices.items[i]) ? 3 : io.version;
     }
     (void)integer(&io, io.version, 1, VERSION);
     (void)natural(&io, receiver->device_max, INT32_MAX);
