@@ -688,31 +688,18 @@ static double find_least_budget(struct swarm_founding founding,
     return (double)facts.daily_bytes;
 }
 
-/* A budget that sufficed in release 0.6 still gets its policy. */
 static enum exit_code plan_within_budget(struct swarm_founding *founding,
                                          struct swarm_facts facts,
                                          struct model_file *model,
                                          const struct options *options) {
-    double least;
-
     if (plan_for_model(founding, &facts, model) == QRES_OK) {
-        return EXIT_CODE_DONE;
-    }
-    least = find_least_budget(*founding, facts, model);
-    facts.is_unextended = facts.bits == 0 && facts.group_size == 0 &&
-                          facts.deadline_s == 0 && !facts.has_early_steps &&
-                          options->flower == NULL;
-    if (plan_for_model(founding, &facts, model) == QRES_OK) {
-        say("warning: this budget leaves no room for abstentions, metrics and "
-            "deadlines, and members will not enforce it; for those, use "
-            "--daily-bytes %.0f or more",
-            least);
         return EXIT_CODE_DONE;
     }
     return say_usage("swarm",
                      "invalid --daily-bytes value '%s': too small for this "
                      "swarm; use %.0f or more%s%s",
-                     options->daily_bytes, least,
+                     options->daily_bytes,
+                     find_least_budget(*founding, facts, model),
                      facts.bits > 4 ? ", or fewer --bits" : "",
                      facts.step_us != 0 ? ", or omit --round" : "");
 }

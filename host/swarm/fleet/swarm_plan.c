@@ -131,8 +131,7 @@ static void plan_members(struct swarm_founding *founding,
 
 static bool is_extended(const struct swarm_founding *founding,
                         const struct swarm_facts *facts) {
-    return !facts->has_microcontrollers && founding->privacy.blocks == 0 &&
-           !facts->is_unextended;
+    return !facts->has_microcontrollers && founding->privacy.blocks == 0;
 }
 
 /* Returns true if the traffic fits with these bits, in steps to `longest_s`. */

@@ -25,7 +25,6 @@ struct swarm_facts {
     bool is_untrusted;
     bool has_microcontrollers;
     bool is_one_machine;
-    bool is_unextended; /* the policy is that of release 0.6; not with masks */
 };
 
 /*
