@@ -272,7 +272,7 @@ static int run_once(const struct qresd_options *options) {
     }
     if (!options->tend && !options->trust_clock) {
         options->settings->has_old_defaults = release_defaults_are_old(state);
-        settings_warn(options->settings, state);
+        settings_warn(options->settings);
     }
     if (options->show) {
         settings_show(options->settings, state, stdout);
@@ -292,7 +292,7 @@ static int run_recorder(struct recorder *recorder) {
     }
     recorder->settings.has_old_defaults =
         release_defaults_are_old(recorder->state);
-    settings_warn(&recorder->settings, recorder->state);
+    settings_warn(&recorder->settings);
     if ((!recorder->is_test &&
          take_over_state(recorder->state, true) != QRES_OK) ||
         begin(recorder) != 0) {

@@ -148,7 +148,7 @@ def stream_under_a_truncated_name(work):
     assert (done.returncode, done.stderr) == (0, ""), done
     run(work, "qresd", "--state", "s", "--stdin", old, text="v\n1.5\n")
     done = run(work, "qresd", "--config", "q.ini", text="v\n2.5\n")
-    assert done.returncode == 0 and f"[stream {old}]" in done.stderr, done
+    assert done.returncode == 0, done
     for name, value in (old, "1.5"), (LONG_NAME, "2.5"):
         rows = run(work, "qres", "query", "--state", "s", name).stdout.splitlines()
         assert [row.split(",")[1] for row in rows] == ["v", value], rows

@@ -35,9 +35,6 @@ bool uplink_settings_check(const struct settings *settings,
 
 /* ==== Settings (settings.c) =============================================== */
 
-/* Release 0.3 truncated the NAME of [stream NAME] to this size. */
-#define SETTINGS_OLD_NAME_MAX 42
-
 /* The type of source that a key selects, or NULL. */
 const struct source_type *settings_source_type(const struct settings *settings,
                                                const char *key);

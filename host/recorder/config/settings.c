@@ -214,8 +214,6 @@ static bool put_source(struct settings *settings, const char *name,
         }
     }
     stream->type = type;
-    stream->was_truncated =
-        settings->origin.file != NULL && strlen(name) > SETTINGS_OLD_NAME_MAX;
     return !type->has_place ||
            setting_put_text(&stream->place, type->key, place, reason);
 }
@@ -247,6 +245,9 @@ const char *settings_idle(const struct settings *settings) {
 
 /* ---- the node ------------------------------------------------------------ */
 
+/* In a file of release 0.3, `speaks` has only so many bytes of a long name. */
+#define OLD_NAME_SIZE 42
+
 static size_t find_target(const struct settings *settings, const char *target,
                           const char **column) {
     const char *speaks = target == NULL ? "" : target;
@@ -263,9 +264,8 @@ static size_t find_target(const struct settings *settings, const char *target,
                            memcmp(stream->name, speaks, size) == 0))) {
             return i;
         }
-        if (stream->part == NULL && stream->was_truncated &&
-            size == SETTINGS_OLD_NAME_MAX &&
-            memcmp(stream->name, speaks, size) == 0) {
+        if (stream->part == NULL && size == OLD_NAME_SIZE &&
+            strncmp(stream->name, speaks, size) == 0) {
             by_old_name = i;
         }
     }

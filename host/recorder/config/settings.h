@@ -83,7 +83,6 @@ struct stream_setting {
     bool arrival_time; /* rows get it, whatever timestamp they have */
     struct uplink_settings uplinks;
     uint8_t seen[SETTING_KEYS / 8]; /* a bit for each key that was set */
-    bool was_truncated;             /* its name, by release 0.3 */
     /* "home/north" is named home.north, and is part north of table home. */
     const char *part; /* in `name`; or NULL */
     size_t table;     /* its index, where there is a part */
@@ -247,7 +246,7 @@ bool settings_have_source(const struct settings *settings);
 /* Whether they go together; call it when all were taken. */
 bool settings_check(const struct settings *settings, char reason[REASON_SIZE]);
 /* Logs the warnings, and streams that `state` has under a truncated name. */
-void settings_warn(const struct settings *settings, const char *state);
+void settings_warn(const struct settings *settings);
 void settings_free(struct settings *settings);
 
 /* Whether clients or other recorders can create streams. */

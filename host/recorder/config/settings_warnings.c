@@ -3,64 +3,12 @@
  *
  * Module: recorder/config.
  */
-#include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
-#include "directories.h"
 #include "hook.h"
 #include "recorder_config_private.h"
 #include "remote_settings.h"
 #include "swarm_crypto.h"
-
-/* A part of a table has no archive of its own, but the other files. */
-static bool was_recorded(const char *state, const char *stream) {
-    static const char *const kinds[] = {"archive", "follow", "watched"};
-    bool is_found = false;
-
-    for (size_t i = 0; !is_found && i < sizeof kinds / sizeof kinds[0]; i++) {
-        char *directory = path_join(state, kinds[i]);
-        char *path = directory == NULL ? NULL : path_join(directory, stream);
-
-        is_found = path != NULL && access(path, F_OK) == 0;
-        free(path);
-        free(directory);
-    }
-    return is_found;
-}
-
-static bool is_configured(const struct settings *settings, const char *stream) {
-    for (size_t i = 0; i < settings->count; i++) {
-        if (strcmp(settings->streams[i].name, stream) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void warn_if_renamed(const struct settings *settings,
-                            const struct stream_setting *stream,
-                            const char *state) {
-    size_t slash = stream->part == NULL
-                       ? SETTINGS_OLD_NAME_MAX
-                       : (size_t)(stream->part - stream->name) - 1;
-    char old[SETTINGS_OLD_NAME_MAX + 1];
-
-    (void)snprintf(old, sizeof old, "%.*s", SETTINGS_OLD_NAME_MAX,
-                   stream->name);
-    if (is_configured(settings, old) || !was_recorded(state, old)) {
-        return;
-    }
-    if (slash < SETTINGS_OLD_NAME_MAX) {
-        old[slash] = '/';
-    }
-    news("%s: warning: release 0.3 truncated this name and recorded it as %s. "
-         "Those rows are kept under that name; new rows get the full name, and "
-         "a followed file is read from its start. To continue the old stream "
-         "instead, rename the section to [stream %s]",
-         stream->name, old, old);
-}
 
 /* Unlike a token file it is not refused, because release 0.4 accepted it. */
 static void warn_if_mode(const char *key, const char *path, mode_t mask) {
@@ -131,7 +79,7 @@ static void report_zone(const struct rule_setting *rule) {
     }
 }
 
-void settings_warn(const struct settings *settings, const char *state) {
+void settings_warn(const struct settings *settings) {
     for (size_t i = 0; i < settings->warning_count; i++) {
         news("%s", settings->warnings[i]);
     }
@@ -152,9 +100,6 @@ void settings_warn(const struct settings *settings, const char *state) {
             news("%s: warning: no schema is set, so frames will wait; add the "
                  "schema text of the firmware with --schema",
                  settings->streams[i].name);
-        }
-        if (settings->streams[i].was_truncated) {
-            warn_if_renamed(settings, &settings->streams[i], state);
         }
     }
 }
