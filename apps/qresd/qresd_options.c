@@ -157,7 +157,6 @@ static const struct cli_program program_without_settings = {
     .groups = groups,
     .group_count = 1,
     .store = store_setting,
-    .accepts_prefixes = true,
     .sections = help_sections,
     .help_head = "Usage: qresd SOURCE... [OPTION...]\n"
                  "\n"

@@ -27,18 +27,16 @@ def show(work, *words):
     return run(work, "qresd", "--state", "state", "--show", *words)
 
 
-def accepts_released_spellings(work):
+def accepts_all_forms_of_options(work):
     for words, line in [
             ("--stdin a --keep-days=3", "keep-days = 3 "),
-            ("--stdi=a --keep-s 1K", "keep-size = 1024 "),
-            ("--stdin a --keep 3 --", "keep-days = 3 "),  # the first of two settings
-            ("--st a", "[stream a]\nstdin = yes"),
-            ("--stdin a --ht 7380", "http = 7380 "),
+            ("--stdin=a --keep-size 1K", "keep-size = 1024 "),
+            ("--stdin a --keep-days 3 --", "keep-days = 3 "),
             ("--stdin a --exec --help", "exec = --help "),
-            ("--f=a=b=c", "[stream a]\nfollow = b=c")]:
+            ("--follow=a=b=c", "[stream a]\nfollow = b=c")]:
         done = show(work, *words.split())
         assert done.returncode == 0 and line in done.stdout, (words, done)
-    for words in ("--help --nonsense", "word --he", "--vers --keep-days 0"):
+    for words in ("--help --nonsense", "word --help", "--version --keep-days 0"):
         done = run(work, "qresd", *words.split())
         assert done.returncode == 0 and "qresd" in done.stdout, (words, done)
 
@@ -48,7 +46,8 @@ def reports_usage_errors(work):
             ("--stdn a", 'unknown option --stdn; did you mean "--stdin"?'),
             ("-stdin a", 'unknown option -stdin; did you mean "--stdin"?'),
             ("-http 0", 'unknown option -http; did you mean "--http"?'),
-            ("--te", "ambiguous option --te; use one of --test, --tend"),
+            ("--stdi a", 'unknown option --stdi; did you mean "--stdin"?'),
+            ("--stdin a --keep 3", "unknown option --keep"),
             ("--=a", "unknown option --"),
             ("--nonsense --help", "unknown option --nonsense"),
             ("--stdin", "missing value: expected --stdin STREAM"),
@@ -230,7 +229,7 @@ def requires_a_token_beyond_loopback(work):
         assert done.returncode == 2 and "token-file" in done.stderr, (host, done)
 
 
-CASES = (accepts_released_spellings, reports_usage_errors,
+CASES = (accepts_all_forms_of_options, reports_usage_errors,
          simulator_suggests_corrections, short_help_leads_to_every_option,
          manual_lists_every_option, completes_options_and_choices, listens_on_names,
          listens_on_ipv6, requires_a_token_beyond_loopback)

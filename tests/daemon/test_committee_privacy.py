@@ -223,7 +223,7 @@ def refuses_blocks_outside_the_proof(directory):
     with CommitteeSwarm(BUILD, directory, 4, *OPTIONS, "--norm", "50") as swarm:
         expect_no_start(swarm, "norm limit of 50", *BLOCKS[:3], "51")
         expect_no_start(swarm, "expected an integer", *BLOCKS[:3], "1.5")
-        expect_no_start(swarm, "remove privacy-bound", *BLOCKS, "--privacy-b", "1")
+        expect_no_start(swarm, "remove privacy-bound", *BLOCKS, "--privacy-bound", "1")
         for preset in (), ("--preset", "production"):
             expect_no_start(swarm, "requires --privacy", *BLOCKS[2:], *preset)
         swarm.qres("swarm", "init", "builtin", "--nodes", "5",

@@ -176,7 +176,7 @@ SAMPLES = ENABLED | UPLINKS | {
     "dashboard-url": "https://example.org/qres",
     "rule": "a: a:x > 1", "integer": "17", "number": "0.125", "size": "4096",
     "interval": "7s", "address": "9", "path": "a ;b", "boolean": "yes", "`yes`": "yes"}
-# In the order in which release 0.4 resolves an abbreviation.
+# The keys of releases 0.3 to 0.7. Files have them, so none may ever be refused.
 RELEASED = """stdin follow udp post by-name state keep-days keep-hours-days keep-size
 watch-days exec join listen speaks http token-file read-token-file dashboard
 first-estimate record-events events-size privacy privacy-delta privacy-releases
@@ -186,7 +186,20 @@ mqtt-client-id mqtt-credentials-file mqtt-ca-file mqtt-cert-file mqtt-key-file
 mqtt-events mqtt-naming sync max-body max-rate max-query-seconds max-query-points
 http-hosts uplinks schema uplink-port max-devices link predictor forward
 forward-interval forward-credentials-file forward-ca-file forward-cert-file
-forward-key-file forward-secret-file site receive receive-secret-file"""
+forward-key-file forward-secret-file site receive receive-secret-file forward-kind
+arrival-time tls-cert-file tls-key-file separate-databases notify late-after
+anomaly-shape anomaly-peers rule series write-token-file acknowledge contacts
+model-history model-history-size submission-expiry notify-repeat ntfy
+ntfy-credentials-file ntfy-ca-file webhook webhook-credentials-file webhook-ca-file
+email email-from smtp smtp-credentials-file smtp-ca-file privacy-blocks eviction-order
+exec-retry ntfy-name webhook-name notify-to dashboard-url webhook-template-file
+webhook-accept-redirect smtp-hello-name heartbeat heartbeat-interval
+heartbeat-credentials-file heartbeat-ca-file notify-daily webhook-group
+dashboard-exec"""
+# Their other names, below [privacy].
+RELEASED_ALIASES = {"privacy": "epsilon"} | {
+    f"privacy-{name}": name
+    for name in ("delta", "releases", "bound", "days", "blocks")}
 
 
 def setting_rows(work: Path) -> dict[str, dict[str, str]]:
@@ -200,14 +213,42 @@ def shown_values(done: subprocess.CompletedProcess[str]) -> list[tuple[str, str]
     return re.findall(r'^(\S+) = "?(.*?)"?(?: +; .*)?$', done.stdout, re.MULTILINE)
 
 
+def sample_settings(row: dict[str, str]) -> dict[str, str]:
+    """A value for the row's key, and the keys that it requires."""
+    name = row["name"]
+    value = (row["choices"].split()[0] if row["choices"]
+             else SAMPLES.get(name, SAMPLES.get(row["type"], "word")))
+    given = ENABLED | (UPLINKS if row["topic"] == "Uplink" else {}) | {name: value}
+    if name in ("stdin", "follow", "post", "topic"):
+        del given["udp"]
+    return given
+
+
+def every_released_key_is_accepted_in_a_file(work: Path) -> None:
+    rows = setting_rows(work)
+    assert not set(RELEASED.split()) - set(rows), "a retired key must not stop a start"
+    for name, key in (*((name, name) for name in RELEASED.split()),
+                      *RELEASED_ALIASES.items()):
+        given = sample_settings(rows[name])
+        sections = {"": "", "[privacy]\n": "", "[stream a]\n": ""}
+        for each, value in given.items():
+            is_of_stream = rows[each]["topic"] in ("Stream", "Uplink")
+            section = ("[stream a]\n" if is_of_stream
+                       else "[privacy]\n" if each == name != key else "")
+            text = f'"{value}"' if ";" in value else value
+            sections[section] += f"{key if each == name else each} = {text}\n"
+        done = show(work, "".join(head + lines for head, lines in sections.items()))
+        assert (rows[name]["alias"] or name, given[name]) in shown_values(done), key
+    for key in "keep", "keep-day", "kep-days":  # no release completed a key in a file
+        done = show(work, f"{key} = 3\n")
+        assert done.returncode == 2 and f'unknown key "{key}"' in done.stderr, done
+
+
 def every_setting_is_shown_and_read_back(work: Path) -> None:
     rows = setting_rows(work)
     for name, row in rows.items():
-        value = (row["choices"].split()[0] if row["choices"]
-                 else SAMPLES.get(name, SAMPLES.get(row["type"], "word")))
-        given = ENABLED | (UPLINKS if row["topic"] == "Uplink" else {}) | {name: value}
-        if name in ("stdin", "follow", "post", "topic"):
-            del given["udp"]
+        given = sample_settings(row)
+        value = given[name]
         words = [f"--{key}=a" if (rows[key]["argument"], text) == ("STREAM", "yes")
                  else f"--{key}=a={text}" if rows[key]["argument"].startswith("STREAM=")
                  else f"--{key}={text}" for key, text in given.items()]
@@ -216,16 +257,14 @@ def every_setting_is_shown_and_read_back(work: Path) -> None:
         assert shown_values(show(work, done.stdout)) == shown_values(done), name
 
 
-def help_has_the_defaults_and_the_released_order(work: Path) -> None:
+def help_has_every_option_and_default(work: Path) -> None:
     usage = run(work, "qresd", "--help", "all").stdout
-    # The completion keeps the order of the table, which decides what a prefix means.
     completion = run(work, "qresd", "help", "bash").stdout
     options = re.findall(r"--([a-z-]+)", re.findall(r"list='(--.*?)'", completion)[-1])
     listed = re.findall(r"^  (?:-h, )?--(\S+)", usage, re.MULTILINE)
     assert sorted(listed) == sorted(options), listed
     other = re.findall(r"^  (?:-h, )?--(\S+)", usage.split("\nOther:\n")[1], re.M)
     assert other == ["help", "version"], "add new options to help_sections"
-    assert options[:len(RELEASED.split())] == RELEASED.split(), "add new rows last"
     shown = dict(shown_values(show(work, "join = j\nprivacy = 2\n")))
     for row in setting_rows(work).values():
         default = row["initial"] or row["unset"]
@@ -396,7 +435,7 @@ def install_within_the_limit(work):
 
 CASES = (names_and_lines_of_any_length, syntax, errors_name_their_line,
          every_setting_is_shown_and_read_back,
-         help_has_the_defaults_and_the_released_order,
+         every_released_key_is_accepted_in_a_file, help_has_every_option_and_default,
          stream_under_a_truncated_name, hook_errors_are_logged,
          hook_outlives_the_recorder, hook_arguments, status_with_a_long_path,
          status_without_sockets)

@@ -211,7 +211,6 @@ def wrong_settings_are_refused(site):
         done = run_program("qresd", "--show", "--stdin", "s", *words)
         assert done.returncode == 2 and text in done.stderr, done
         assert "s3cret" not in done.stderr, done
-    assert run_program("qresd", "--he").returncode == 0  # --help in release 0.6
 
 
 def the_daily_message_has_its_local_time(site):

@@ -92,12 +92,6 @@ struct cli_program {
     bool (*store)(void *target, const struct cli_option *option,
                   const char *value, char message[CLI_MESSAGE_SIZE]);
     uint32_t number_max; /* 0: UINT32_MAX */
-    /*
-     * Accepts a prefix of a long option, as getopt_long does: if it is unique,
-     * or if all matches share a field, in which case the first one is meant.
-     * Two letters always suffice for an OPTION_FINAL, such as --help.
-     */
-    bool accepts_prefixes;
 
     /* Ends with the section whose `names` is NULL. NULL: a single list. */
     const struct cli_section *sections;

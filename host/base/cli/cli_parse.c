@@ -176,57 +176,22 @@ static bool reject_option(const struct cli_parser *parser, const char *word,
                     line->program->commands[line->command].name, meant.hint);
 }
 
-static bool has_prefix(const struct cli_parser *parser,
-                       const struct cli_option *option, const char *prefix,
-                       size_t size) {
-    return is_accepted(parser, option) &&
-           strncmp(option->name, prefix, size) == 0;
-}
-
-static bool reject_prefix(const struct cli_parser *parser, const char *prefix,
-                          size_t size) {
-    struct cli_line *line = parser->line;
-    const char *before = "; use one of";
-
-    (void)complain(line, "ambiguous option --%.*s", (int)size, prefix);
-    for (size_t i = 0; i < cli_option_count(parser->program); i++) {
-        const struct cli_option *option = cli_option_at(parser->program, i);
-
-        if (has_prefix(parser, option, prefix, size)) {
-            (void)complain(line, "%s --%s", before, option->name);
-            before = ",";
-        }
-    }
-    return false;
-}
-
 static bool parse_long_option(struct cli_parser *parser, const char *word) {
     const struct cli_program *program = parser->program;
     const char *name = word + 2;
     size_t size = strcspn(name, "=");
     const char *value = name[size] == '=' ? name + size + 1 : NULL;
-    const struct cli_option *first = NULL;
-    bool is_ambiguous = false;
 
     for (size_t i = 0; i < cli_option_count(program); i++) {
         const struct cli_option *option = cli_option_at(program, i);
 
-        if (!has_prefix(parser, option, name, size)) {
-            continue;
-        }
-        if (option->name[size] == '\0' ||
-            (program->accepts_prefixes && option->kind == OPTION_FINAL &&
-             size >= 2)) {
+        if (is_accepted(parser, option) &&
+            strncmp(option->name, name, size) == 0 &&
+            option->name[size] == '\0') {
             return store_option(parser, option, value);
         }
-        first = first != NULL ? first : option;
-        is_ambiguous |= option->field != first->field;
     }
-    if (first == NULL || size == 0 || !program->accepts_prefixes) {
-        return reject_option(parser, word, size + 2);
-    }
-    return is_ambiguous ? reject_prefix(parser, name, size)
-                        : store_option(parser, first, value);
+    return reject_option(parser, word, size + 2);
 }
 
 static const struct cli_option *find_letter(const struct cli_parser *parser,
