@@ -12,9 +12,6 @@ enum {
     STEP_CYCLE = 1 << 16 /* datagrams carry the step modulo this */
 };
 
-/* Release 0.5 cannot skip steps, so a short wait is better than losing it. */
-#define MIXED_WAIT_US UINT64_C(900000000)
-
 uint32_t qres_committee_clock_step(const struct qres_committee *member) {
     const struct qres_swarm_policy *policy = &member->config.policy;
     uint64_t step =
@@ -41,12 +38,9 @@ static uint32_t clock_height(const struct qres_committee *member,
 static uint32_t period_after(const struct qres_committee *member,
                              uint32_t height) {
     uint32_t clock = qres_committee_clock_step(member);
-    uint32_t lead = height - 1 - clock;
     uint64_t step = (uint64_t)height - 1 - FUTURE_STEPS_MAX;
 
-    if (!is_far_ahead(height, clock) || member->config.training.is_masked ||
-        (!committee_is_chained(member) &&
-         lead <= MIXED_WAIT_US / member->config.policy.period_us)) {
+    if (!is_far_ahead(height, clock) || member->config.training.is_masked) {
         return clock;
     }
     step += (clock - step) % STEP_CYCLE;
@@ -86,27 +80,6 @@ int qres_committee_may_follow(struct qres_committee *member,
     return message->peer->offers_skip &&
            (committee_period(member) == qres_committee_clock_step(member) ||
             has_honest_skip_offer(member));
-}
-
-/* A swarm that has already skipped is about a whole cycle ahead, or more. */
-int qres_committee_defers_skip(const struct qres_committee *member) {
-    const struct committee_peer *peers = committee_view(member, AREA_PEERS);
-    const uint8_t *result = committee_view(member, AREA_RESULT);
-    uint32_t clock = qres_committee_clock_step(member);
-
-    if (committee_is_chained(member) || member->step.rank == RANK_NONE ||
-        member->step.index == clock ||
-        member->height - clock > STEP_CYCLE / 2) {
-        return 0;
-    }
-    for (uint32_t i = 1; i < member->peer_count; i++) {
-        if (qres_committee_lists(member, result, peers[i].number) &&
-            qres_committee_update(member, &peers[i]) == NULL &&
-            !qres_committee_is_revoked(member, peers[i].number)) {
-            return 1;
-        }
-    }
-    return 0;
 }
 
 uint32_t qres_committee_epoch_of(const struct qres_committee *member,

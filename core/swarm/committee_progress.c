@@ -30,9 +30,6 @@ qres_committee_get_handover(const struct qres_committee *member) {
     if (member->is_in_doubt && qres_committee_may_vote(member)) {
         return HANDOVER_DOUBT;
     }
-    if (qres_committee_defers_skip(member)) {
-        return HANDOVER_SKIP;
-    }
     return (member->config.certificate.roles & QRES_ROLE_AGGREGATOR) != 0
                ? qres_committee_handover(member)
                : HANDOVER_DONE;

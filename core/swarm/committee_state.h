@@ -619,8 +619,6 @@ uint32_t qres_committee_current_step(const struct qres_committee *member);
 /* Returns 0 if the sender's result is too far in the future to be fetched. */
 int qres_committee_may_follow(struct qres_committee *member,
                               const struct committee_message *message);
-/* Whether a proposal now could exclude a contributor that cannot skip (2.4). */
-int qres_committee_defers_skip(const struct qres_committee *member);
 /* Returns the epoch that a certificate must reach to cover a step. */
 uint32_t qres_committee_epoch_of(const struct qres_committee *member,
                                  uint32_t step);

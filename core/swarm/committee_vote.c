@@ -416,8 +416,7 @@ void qres_committee_run_vote(struct qres_committee *member) {
          qres_committee_may_propose(member))) {
         step->has_proposed = 1;
         if (qres_committee_may_vote(member) &&
-            !qres_committee_is_out_of_step(member) &&
-            !qres_committee_defers_skip(member)) {
+            !qres_committee_is_out_of_step(member)) {
             make_proposal(member);
         }
     }

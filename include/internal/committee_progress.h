@@ -16,7 +16,6 @@ enum committee_handover {
     HANDOVER_FIRST, /* the same, for a limited time before the first model */
     HANDOVER_MODEL, /* the swarm has or had a model that this member lacks */
     HANDOVER_DOUBT, /* an absent seat may know the outcome of a vote (7.3) */
-    HANDOVER_SKIP,  /* a contributor may be unable to skip steps (2.4) */
     HANDOVER_REPLACED
 };
 

@@ -695,30 +695,29 @@ static void check_future_model(void **state) {
     }
 }
 
-static void released_policy_waits_for_a_near_future(void **state) {
+static void near_future_causes_no_wait(void **state) {
     (void)state;
-    open_kind(RELEASED, 4);
-    set_clocks(ALL, 40 * STEP_US);
-    expect_training();
-    set_clocks(0, 0);
-    run_steps(30);
-    expect_stall(0, "the model is from a future step");
-    expect_training();
-    assert_int_equal(model_of(0).step, 1069);
+    for (unsigned kind = 0; kind < KIND_COUNT; kind++) {
+        open_kind(kind, 4);
+        set_clocks(ALL, 40 * STEP_US);
+        expect_training();
+        set_clocks(0, 0);
+        expect_training();
+        assert_true(model_of(0).step > 60000);
+    }
 }
 
-/* Node 3 could run release 0.5, which would never follow a skip. */
-static void slow_quorum_leaves_no_contributor_behind(void **state) {
+static void member_follows_the_skip_of_a_slow_quorum(void **state) {
     (void)state;
     open_kind(RELEASED, 4);
     expect_training();
     set_clocks(0x7, -HOUR_US / 3);
     run_steps(30);
-    assert_int_equal(model_of(0).step, 1019);
-    expect_stall(0, "the model is from a future step");
+    assert_true(model_of(0).step > 60000);
+    assert_int_equal(model_of(3).step, 1019);
     set_clocks(0, 0);
     expect_training();
-    assert_int_equal(model_of(0).step, 1069);
+    assert_int_equal(model_of(3).step, model_of(0).step);
 }
 
 static void vote_without_a_result_blocks_no_earlier_step(void **state) {
@@ -824,8 +823,8 @@ int main(void) {
     ROWS_TEST(&rows, clock_before_the_creation_is_named);
     ROWS_TEST(&rows, late_start_in_the_future_blocks_no_later_vote);
     ROWS_TABLE(&rows, check_future_model, future_cases);
-    ROWS_TEST(&rows, released_policy_waits_for_a_near_future);
-    ROWS_TEST(&rows, slow_quorum_leaves_no_contributor_behind);
+    ROWS_TEST(&rows, near_future_causes_no_wait);
+    ROWS_TEST(&rows, member_follows_the_skip_of_a_slow_quorum);
     ROWS_TEST(&rows, vote_without_a_result_blocks_no_earlier_step);
     ROWS_TEST(&rows, one_member_causes_no_skip_and_no_report);
     ROWS_TEST(&rows, one_member_relays_no_second_skip);

@@ -411,13 +411,15 @@ static void deeper_result_prevails(void **state) {
 }
 
 static void false_heights_do_not_suspend_a_member(void **state) {
-    struct net_datagram status = {11, 4, 0, {STATUS, [3] = 1, [5] = 100}};
+    struct net_datagram status = {
+        11, 4, 0, {STATUS, [1] = 50, [3] = 1, [5] = 100}};
 
     (void)state;
     open_swarm(4);
     net_run(&net, 8);
-    net_deliver(&net, &status); /* too far ahead to be fetched */
+    net_deliver(&net, &status); /* from another clock, so it is not fetched */
     assert_true(status_of(0).is_current);
+    status.bytes[1] = 0;
     for (uint8_t height = 1; height <= 4; height++) {
         status.bytes[5] = height;
         net_deliver(&net, &status);

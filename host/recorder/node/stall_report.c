@@ -114,11 +114,8 @@ static void log_skipped_steps(struct node_host *host) {
     if (skipped != 0 && !host->stall.is_skipping) {
         news("%s: the model is from a future step, so the swarm's clocks were "
              "ahead, or this one (%s) is behind; training continues from that "
-             "model and skips %" PRIu32 " step numbers%s",
-             host->file.name, UTC_TEXT(wall_clock_s(), MINUTE), skipped,
-             qres_policy_is_chained(&host->policy)
-                 ? ""
-                 : "; upgrade any members that run QRES 0.5");
+             "model and skips %" PRIu32 " step numbers",
+             host->file.name, UTC_TEXT(wall_clock_s(), MINUTE), skipped);
     }
     host->stall.is_skipping = skipped != 0;
 }

@@ -212,10 +212,6 @@ static const struct {
     [HANDOVER_DOUBT] = {"a crash or a clock correction interrupted a vote, and "
                         "a missing aggregator may hold its result",
                         "start or replace the missing aggregators"},
-    [HANDOVER_SKIP] = {"the model is from a future step, and one of its "
-                       "contributors has not skipped ahead",
-                       "check the clocks, upgrade members that run QRES 0.5, "
-                       "and submit on all, or wait for that step"},
     [HANDOVER_REPLACED] = {"it has been replaced", "stop this node"}};
 
 static void describe_wait(const struct stall_watch *watch,
