@@ -347,9 +347,8 @@ struct qres_committee {
     uint8_t has_lost_state;        /* its first result already listed it */
     uint8_t backlog; /* phases by which the retries of transfers are delayed */
     uint8_t is_looking_up;
-    uint8_t outcome;     /* enum qres_submission_outcome */
-    uint8_t drop_events; /* that report a dropped submission */
-    uint8_t age;         /* steps applied since the submission */
+    uint8_t outcome; /* enum qres_submission_outcome */
+    uint8_t age;     /* steps applied since the submission */
     uint8_t has_peer;
     uint8_t events;
 };

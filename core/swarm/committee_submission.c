@@ -117,7 +117,6 @@ int qres_committee_offer_extended(
     member->outcome = member->submitted_height == 0 ? QRES_OUTCOME_WAITING
                                                     : QRES_OUTCOME_SENT;
     member->age = 0;
-    member->drop_events = QRES_COMMITTEE_DROPPED;
     member->trainer.submitted_us = 0;
     member->trainer.patience_s = submission->patience_s;
     member->due_us = 0;
@@ -134,13 +133,8 @@ int qres_committee_submit(struct qres_committee *member, const int32_t *change,
                           uint16_t error) {
     const struct qres_committee_submission submission = {
         .change = change, .loss = QRES_LOSS_UNKNOWN, .error = error};
-    int result = qres_committee_offer(member, &submission);
 
-    /* A program for release 0.5 would otherwise wait forever. */
-    if (result == QRES_OK) {
-        member->drop_events |= QRES_COMMITTEE_INCLUDED;
-    }
-    return result;
+    return qres_committee_offer(member, &submission);
 }
 
 enum qres_submission_outcome
@@ -162,22 +156,16 @@ static void end_submission(struct qres_committee *member,
     qres_committee_expect_next(member, committee_own_kind(member));
     member->outcome = (uint8_t)outcome;
     member->events |= outcome == QRES_OUTCOME_INCLUDED ? QRES_COMMITTEE_INCLUDED
-                                                       : member->drop_events;
+                                                       : QRES_COMMITTEE_DROPPED;
 }
 
-/*
- * A result of equal depth also counts, because a depth can be saturated.
- * Firmware for release 0.5 may wake up and submit before it has caught up.
- */
+/* A result of equal depth also counts, because a depth can be saturated. */
 static void age_submission(struct qres_committee *member,
                            const uint8_t *result) {
     uint32_t depth = qres_committee_applied_of(member, result);
     uint32_t own =
         qres_committee_applied_of(member, committee_view(member, AREA_RESULT));
-    int is_waking = !committee_is_chained(member) &&
-                    member->now_us - member->trainer.submitted_us <
-                        member->config.policy.period_us;
-    uint32_t steps = depth <= own || is_waking ? 1 : depth - own;
+    uint32_t steps = depth <= own ? 1 : depth - own;
 
     if (qres_committee_keeps_model(member, result)) {
         return;

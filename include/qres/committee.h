@@ -158,8 +158,6 @@ QRES_API void qres_committee_stored(struct qres_committee *member,
  * step if less than half of that has passed and the member has sent no update
  * in it. It is sent again in each step until QRES_COMMITTEE_INCLUDED or
  * QRES_COMMITTEE_DROPPED occurs, and counts at most once in any model.
- * INCLUDED accompanies DROPPED, so that programs that know only the former
- * continue; test for DROPPED first.
  * With training.is_masked it is sent only in the step of the last tick or
  * datagram.
  *
@@ -188,10 +186,7 @@ struct qres_committee_submission {
     uint32_t patience_s;
 };
 
-/*
- * Like qres_committee_submit(), with a loss and a weight. A dropped submission
- * never raises QRES_COMMITTEE_INCLUDED.
- */
+/* Like qres_committee_submit(), with a loss and a weight. */
 QRES_MUST_CHECK QRES_API int
 qres_committee_offer(struct qres_committee *member,
                      const struct qres_committee_submission *submission);

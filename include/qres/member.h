@@ -131,10 +131,7 @@ QRES_API void qres_member_receive(struct qres_member *member, uint64_t now_us,
 enum qres_member_event {
     QRES_MEMBER_MODEL = 1,    /* there is a newer global model */
     QRES_MEMBER_INCLUDED = 2, /* a global model has included the submission */
-    /*
-     * The submission expired, or may have counted; train again.
-     * QRES_MEMBER_INCLUDED is also set, for older firmware.
-     */
+    /* The submission expired, or may have counted; train again. */
     QRES_MEMBER_DROPPED = 8
 };
 

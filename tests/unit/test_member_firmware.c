@@ -105,7 +105,14 @@ static void offline_peers_do_not_block_handshakes(void **state) {
     }
     for (unsigned step = 0; step < 16; step++) {
         assert_int_equal(device_reset(device), QRES_OK);
-        train(1);
+        train(0);
+        for (unsigned tick = 0; tick < DEVICE_TICKS; tick++) {
+            device_net_run(&net, 1);
+            /* It has submitted before catching up with the other members. */
+            if ((device->events & QRES_MEMBER_DROPPED) != 0) {
+                assert_int_equal(device_train(device), QRES_OK);
+            }
+        }
         assert_int_equal(model_of(net.devices).step, step);
         assert_int_equal(model_of(net.devices).contributors, 13);
     }

@@ -377,7 +377,7 @@ static void erased_member_gets_no_false_receipt(void **state) {
     assert_true(status_of(4).has_submission);
 }
 
-static void program_that_awaits_inclusion_continues(void **state) {
+static void dropped_change_is_not_reported_as_included(void **state) {
     (void)state;
     open_chained(3, 3, TRUSTING);
     scene.side = 1;
@@ -386,7 +386,7 @@ static void program_that_awaits_inclusion_continues(void **state) {
     scene.side = 0;
     net_run(&net, 3 * NET_STEP);
     assert_true(nodes[0].events & QRES_COMMITTEE_DROPPED);
-    assert_true(nodes[0].events & QRES_COMMITTEE_INCLUDED);
+    assert_false(nodes[0].events & QRES_COMMITTEE_INCLUDED);
 }
 
 static void vote_from_the_future_is_given_up(void **state) {
@@ -523,7 +523,7 @@ int main(void) {
     ROWS_TEST(&rows, candidate_from_the_future_is_awaited);
     ROWS_TEST(&rows, promise_outlasts_a_clock_correction);
     ROWS_TEST(&rows, erased_member_gets_no_false_receipt);
-    ROWS_TEST(&rows, program_that_awaits_inclusion_continues);
+    ROWS_TEST(&rows, dropped_change_is_not_reported_as_included);
     ROWS_TEST(&rows, vote_from_the_future_is_given_up);
     ROWS_TEST(&rows, candidate_beyond_the_capacity_is_not_held);
     ROWS_TEST(&rows, released_policies_need_no_more_memory);

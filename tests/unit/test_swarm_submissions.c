@@ -167,7 +167,8 @@ static void undelivered_change_expires(void **state) {
     }
     assert_int_equal(qres_committee_get_outcome(nodes[4].member),
                      QRES_OUTCOME_EXPIRED);
-    assert_true(nodes[4].events & QRES_COMMITTEE_INCLUDED); /* as 0.5 awaits */
+    assert_true(nodes[4].events & QRES_COMMITTEE_DROPPED);
+    assert_false(nodes[4].events & QRES_COMMITTEE_INCLUDED);
 }
 
 static void withdrawn_change_does_not_count(void **state) {

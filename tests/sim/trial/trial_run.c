@@ -261,21 +261,6 @@ static void start_training(struct trial_host *host) {
     }
 }
 
-/* Under the policy of 0.5, catching up after a submission does not age it. */
-static uint32_t find_base_depth(const struct trial_host *host) {
-    const struct trial_audit *audit = &host->trial->audit;
-    uint32_t depth = audit->models.items[host->model].depth;
-
-    for (size_t i = 0;
-         audit->plan->policy == TRIAL_RELEASED && i < audit->models.count;
-         i++) {
-        if (audit->models.items[i].depth > depth) {
-            depth = audit->models.items[i].depth;
-        }
-    }
-    return depth;
-}
-
 /*
  * Evaluates every third model and a few others, or sometimes abstains. Returns
  * false if the trainer is to submit a change instead.
@@ -320,11 +305,11 @@ static void submit_change(struct trial_host *host) {
         return;
     }
     host->change = (uint32_t)audit->changes.count++;
-    audit->changes.items[host->change] =
-        (struct audit_change){.author = host->index,
-                              .submitted = trial->tick,
-                              .deadline = NEVER,
-                              .depth = find_base_depth(host)};
+    audit->changes.items[host->change] = (struct audit_change){
+        .author = host->index,
+        .submitted = trial->tick,
+        .deadline = NEVER,
+        .depth = trial->audit.models.items[host->model].depth};
     trial->change[host->change] = CHANGE_VALUE;
     result = qres_committee_submit(host->member, trial->change, UINT16_MAX);
     trial->change[host->change] = 0;
@@ -383,7 +368,7 @@ static void submit_masked(struct trial_host *host) {
     }
     change->submitted = trial->tick;
     change->deadline = NEVER;
-    change->depth = find_base_depth(host);
+    change->depth = trial->audit.models.items[host->model].depth;
     host->submit_at = NEVER;
     host->change = index;
     if (index == NEVER) {
