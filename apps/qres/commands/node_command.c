@@ -91,8 +91,8 @@ static bool ask(const char *path, struct qres_buffer *answer,
 }
 
 /*
- * Recorders of release 0.3, and those without a swarm, have only `path`. A
- * check must also return if the recorder hangs.
+ * A recorder without a swarm has only `path`. A check must also return if the
+ * recorder hangs.
  */
 static bool ask_for_check(const char *path, struct qres_buffer *answer,
                           bool *is_explained) {

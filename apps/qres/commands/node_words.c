@@ -671,24 +671,18 @@ void node_print_swarms(const char *answer, bool with_peers) {
     }
 }
 
-/* A recorder of release 0.3 reports no state, only its trouble. */
 static bool check_node(const char *node, bool is_printed) {
     const char *state = json_member(node, "state");
     const char *trouble = json_member(node, "trouble");
-    bool has_trouble = !json_is(trouble, "null");
-    bool is_healthy = state != NULL ? json_is(state, "healthy") : !has_trouble;
+    bool is_healthy = json_is(state, "healthy");
 
     if (!is_printed) {
         return is_healthy;
     }
     print_name(node);
     (void)printf(": ");
-    if (state != NULL) {
-        json_print(state, stdout);
-    } else {
-        (void)printf(is_healthy ? "healthy" : "unhealthy");
-    }
-    if (has_trouble) {
+    json_print(state, stdout);
+    if (!json_is(trouble, "null")) {
         (void)printf(": ");
         json_print(trouble, stdout);
     }

@@ -149,7 +149,6 @@ static int add_nodes(struct issuer *issuer, const struct options *options,
         }
     }
     if (result == QRES_OK && !options->quiet) {
-        report_named_contacts(&issuer->join.named, &issuer->policy);
         remind_of_roster(issuer);
     }
     if (result == QRES_OK) {
@@ -308,7 +307,6 @@ enum exit_code run_swarm_replace(const struct options *options) {
             printf("it replaces node %" PRIu64 "\n", replaced);
         }
         report_seat(&issuer, replaced);
-        report_named_contacts(&issuer.join.named, &issuer.policy);
         remind_of_roster(&issuer);
     }
     if (code == EXIT_CODE_DONE) {

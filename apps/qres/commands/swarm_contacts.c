@@ -44,15 +44,4 @@ void check_contacts(const struct contact_list *contacts, uint64_t step_us) {
     }
 }
 
-void report_named_contacts(const struct contact_list *contacts,
-                           const struct qres_swarm_policy *policy) {
-    for (unsigned i = 0; i < contacts->count; i++) {
-        if (contacts->items[i].kind == NET_HOST_NAME &&
-            !qres_policy_is_chained(policy)) {
-            puts("QRES 0.5 and earlier cannot read join files with host names");
-            return;
-        }
-    }
-}
-
 #endif

@@ -19,8 +19,4 @@ enum exit_code read_contacts(struct contact_list *contacts, const char *text);
 /* Warns of names that do not resolve, and of steps too short for a network. */
 void check_contacts(const struct contact_list *contacts, uint64_t step_us);
 
-/* Prints that names exclude older recorders, unless the policy already does. */
-void report_named_contacts(const struct contact_list *contacts,
-                           const struct qres_swarm_policy *policy);
-
 #endif

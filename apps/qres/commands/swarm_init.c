@@ -244,11 +244,6 @@ static void warn_of_plain_mean(void) {
            "unless you trust every node\n");
 }
 
-static void warn_of_old_nodes(void) {
-    printf("nodes that run QRES 0.4 or earlier cannot join this swarm; they "
-           "report its join files as corrupt\n");
-}
-
 /* With long steps, an epoch can far exceed the requested validity. */
 static void report_expiry(const struct swarm_founding *founding,
                           const struct qres_swarm_policy *policy) {
@@ -275,7 +270,6 @@ static void report_committee(const struct swarm_founding *founding,
     printf("aggregation: %s\n", training->is_masked
                                     ? "secure, with the plain mean"
                                     : rules[training->rule]);
-    warn_of_old_nodes();
     if (training->rule == QRES_RULE_MEAN && !training->is_masked) {
         warn_of_plain_mean();
     }
@@ -307,11 +301,6 @@ static void report_model(const struct swarm_founding *founding,
                ? " with freshness decay"
                : "",
            founding->short_storms ? "; updates in Q8.8 during storms" : "");
-    if (founding->is_masked) {
-        warn_of_old_nodes();
-    } else if ((policy->reserved & ~QRES_POLICY_SHORT_STORMS) != 0) {
-        printf("nodes that run QRES 0.3 or earlier cannot join this swarm\n");
-    }
     if (qres_policy_rule(policy) == QRES_RULE_MEAN) {
         warn_of_plain_mean();
     }
@@ -350,7 +339,6 @@ static void report(const struct swarm_founding *founding,
     }
     report_traffic(founding, policy, options);
     advise_longer_rounds(founding, options);
-    report_named_contacts(&founding->contacts, policy);
     if (founding->is_masked && !qres_policy_is_committee(policy)) {
         printf("warning: these figures exclude secure aggregation, which adds "
                "traffic\n");

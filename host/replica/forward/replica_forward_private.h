@@ -35,7 +35,7 @@ forward_rows_field(const struct forward_rows *rows,
 int forward_rows_tagged(const struct forward_rows *rows, size_t index,
                         const char *site, struct series_builder *builder,
                         struct series_row *row, struct fault *fault);
-/* Whether they fit into a plain record, as release 0.4 requires of a batch. */
+/* Whether they fit into a plain record, which limits the size of a batch. */
 bool forward_rows_fit(const struct forward_rows *rows, const char *site);
 
 /* ==== Forward batch (forward_batch.c) ===================================== */
