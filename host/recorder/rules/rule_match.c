@@ -517,19 +517,23 @@ static void note_field_present(struct rule_binding *binding,
     }
 }
 
-static void note_field_absent(struct rule_set *set,
-                              const struct rule_binding *binding,
-                              const struct rule_row *row,
-                              struct qres_cell key) {
+/* Returns the series that has missed this row, or NULL. */
+static struct rule_series *note_field_absent(struct rule_set *set,
+                                             const struct rule_binding *binding,
+                                             const struct rule_row *row,
+                                             struct qres_cell key) {
     char label[SERIES_LABEL_SIZE];
     struct rule_series *series;
 
     (void)series_name_label(binding->field, key, label);
     series = find_series(set, binding->rule, row->stream, label);
-    if (series != NULL && series->absent_rows < RULE_ABSENT_ROWS &&
-        row->time_ms >= series->last_ms) {
+    if (series == NULL || row->time_ms < series->last_ms) {
+        return NULL;
+    }
+    if (series->absent_rows < RULE_ABSENT_ROWS) {
         series->absent_rows++;
     }
+    return series;
 }
 
 /* The stream skips some rows, but a message needs the word of this one. */
@@ -563,7 +567,7 @@ static void check_fields(struct rule_set *set, struct rule_binding *binding,
         }
     }
     if (binding->counts_absences && !row->is_retained) {
-        note_field_absent(set, binding, row, values->key);
+        (void)note_field_absent(set, binding, row, values->key);
     }
 }
 
@@ -624,6 +628,7 @@ static void check_cells(struct rule_set *set,
                         const struct rule_row *row, struct qres_cell header,
                         struct qres_cell cells) {
     struct series_field field = {.value.type = SERIES_STRING};
+    struct rule_series *series;
     bool is_wanted =
         check_device(set, binding, row, qres_cell_of(""), qres_cell_of(""));
 
@@ -639,9 +644,19 @@ static void check_cells(struct rule_set *set,
         field.name = message_trim(field.name);
         if (is_field(binding, field.name) &&
             cell_unquote_into(&field.value.text, &set->unquoted) == QRES_OK) {
-            (void)check_field(set, binding, row, qres_cell_of(""), &field);
+            series = check_field(set, binding, row, qres_cell_of(""), &field);
+            if (series != NULL) {
+                series->present_rows = series->absent_rows = 0;
+            }
             is_wanted = binding->is_pattern;
         }
+    }
+    /* A column is part of every row, so its absence needs no earlier count. */
+    series = is_wanted && !binding->is_pattern
+                 ? note_field_absent(set, binding, row, qres_cell_of(""))
+                 : NULL;
+    if (series != NULL) {
+        series->present_rows = RULE_PRESENT_ROWS;
     }
 }
 

@@ -328,7 +328,8 @@ static int64_t shorten_hold_s(struct behaviour known,
     if (known.has_bounds || known.is_stated) {
         return known.quiet_s * 15 / 16;
     }
-    if (known.is_paced) {
+    /* A series with few samples has no hold time yet. */
+    if (known.is_paced && (known.hold_s != 0 || !is_omitted(series))) {
         return rule_max(
             known.quiet_s,
             rule_min(known.hold_s, MISSED_MAX * choose_step_s(known, series)));
