@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""test_input_formats.py: qresd reads what qres compress reads, and keeps old names.
+"""test_input_formats.py: qresd reads what qres compress reads, also in old streams.
 
 Usage: test_input_formats.py BUILD [CASE...]. Prints TAP.
 
@@ -9,6 +9,7 @@ as the part `p` in `parts`. It is frozen.
 """
 
 import json
+import re
 import signal
 import struct
 import sys
@@ -58,6 +59,11 @@ RELEASED = {name: DELIMITED[name] for name in (
     "comment_mark", "semicolon")} | {
     "escaped_key": ([], '{"time":"T","K\\u00fcche":N}')}
 RELEASED["pipe"] = (["a|b"], "N|2")
+# What their header rows name, after the timestamp.
+RIGHT_NAMES = dict.fromkeys(RELEASED, ("a", "b")) | {
+    "digit_name": ("pm25", "10m_wind"), "channels": ("101", "102"), "bom": ("a",),
+    "escaped_key": ("Küche",)}
+CONSTANT_COLUMNS = "b", "c3", "102", "10m_wind", "%"
 
 
 def recorded(node, stream):
@@ -209,43 +215,143 @@ def restore_released(node, kind):
     for name, text in json.loads(STATE_0_3.read_text())[kind].items():
         (node.state / name).parent.mkdir(parents=True, exist_ok=True)
         (node.state / name).write_bytes(text.encode())
-    return {name: stored_rows(node, name) for name in RELEASED}
+    return {name: filled_rows(node, name) for name in RELEASED}
 
 
-def check_continued(node, before, added):
+def filled_rows(node, stream):
+    return [{name: value for name, value in row.items() if value is not None}
+            for row in recorded(node, stream)]
+
+
+def numbered_rows(node, stream):
+    """The rows with their N, in its order. A stored header row has none."""
+    found = [(int(match[1]), row) for row in filled_rows(node, stream)
+             for name, value in row.items()
+             if name.removeprefix("p.") not in CONSTANT_COLUMNS
+             and (match := re.fullmatch(r"(\d)([.|]\d)?", str(value)))]
+    return sorted(found, key=lambda pair: pair[0])
+
+
+def later_rows(form, first, last, with_head):
+    """The rows from N = `first` to `last`."""
+    head = form[0] if with_head else []
+    rows = table([], form[1], last).splitlines(keepends=True)[first - 1:]
+    return table(head, "", 0) + "".join(rows)
+
+
+def check_continued(node, before, count, prefix=""):
+    """Each N is stored once, and the last row has the names of its header row."""
     for name, old in before.items():
-        rows = stored_rows(node, name)
-        assert all(row in rows for row in old), (name, rows)
-        assert len(rows) == len(old) + added(old), (name, rows)
-        assert {len(row) for row in rows} == {len(old[0])}, (name, rows)
-        assert [row for row in rows if row[0] == old[0][0]] == old[:1], (name, rows)
+        rows, numbered = filled_rows(node, name), numbered_rows(node, name)
+        assert len(rows) == len(old) + count - 3, (name, rows)
+        assert all(list(row.values()) in [list(each.values()) for each in rows]
+                   for row in old), (name, rows)
+        assert [number for number, _ in numbered] == list(range(1, count + 1)), rows
+        assert set(list(numbered[-1][1])[1:]) == {
+            prefix + each for each in RIGHT_NAMES[name]}, (name, rows)
 
 
-def piped_streams_of_0_3_keep_their_names(node):
+def piped_streams_of_0_3_get_the_right_names(node):
     before = restore_released(node, "piped")
     for name, form in RELEASED.items():
-        assert node.end(node.start("--stdin", name), table(*form, 3)) == 0
-        is_misread = name not in ("bom", "semicolon", "escaped_key")
-        assert ("keeping the recorded column names" in node.said) == is_misread, name
-    check_continued(node, before, lambda old: len(old) - 1)
+        assert node.end(node.start("--stdin", name), later_rows(form, 4, 6, True)) == 0
+        is_reported = name not in ("bom", "semicolon", "escaped_key")
+        assert ("column names changed" in node.said) == is_reported, name
+    check_continued(node, before, 6)
 
 
-def continue_files(node, kind, suffix):
+def rewind_positions(node):
+    """Release 0.3 may leave the position at the start for a file's first hour."""
+    for path in (node.state / "follow").iterdir():
+        place, _, *counts = path.read_text().splitlines()
+        inode, _, _, *head = place.split()
+        path.write_text("".join(f"{line}\n" for line in [
+            " ".join([inode, "0", "0", *head]), "",
+            *(f"{line.split()[0]} 0 0" for line in counts)]))
+
+
+def continue_files(node, kind, suffix, is_rewound=False):
+    """Two more rows follow, and after a restart two below a repeated header."""
     before = restore_released(node, kind)
+    if is_rewound:
+        rewind_positions(node)
     inputs = {name: table(*form, 5) for name, form in RELEASED.items()}
-    process = node.start(*write_inputs(node, inputs, suffix))
-    node.wait_for(lambda: all(len(node.query(name)) >= len(old) + 2
-                              for name, old in before.items()))
-    node.shut_down(process)
-    check_continued(node, before, lambda _: 2)
+    for count in 5, 7:
+        process = node.start(*write_inputs(node, inputs, suffix))
+        for name in RELEASED:
+            node.wait_for(lambda name=name, count=count:
+                          numbered_rows(node, name)[-1][0] == count)
+        node.shut_down(process)
+        for name, form in RELEASED.items():
+            inputs[name] += later_rows(form, 6, 7, True)
+    prefix = "p." if suffix else ""
+    check_continued(node, before, 7, prefix)
+    if not is_rewound:  # without a header row, the numbers keep their columns
+        assert numbered_rows(node, "digit_name")[4][1][f"{prefix}c2"] == 5
 
 
-def followed_streams_of_0_3_keep_their_names(node):
+def followed_files_of_0_3_continue(node):
     continue_files(node, "followed", "")
 
 
-def parts_of_0_3_keep_their_names(node):
+def followed_files_of_0_3_are_replayed(node):
+    continue_files(node, "followed", "", is_rewound=True)
+
+
+def parts_of_0_3_continue(node):
     continue_files(node, "parts", "/p")
+
+
+def parts_of_0_3_are_replayed(node):
+    continue_files(node, "parts", "/p", is_rewound=True)
+
+
+def a_row_saved_as_one_cell_is_split(node):
+    """Releases 0.4 to 0.7 saved this state for the stream of release 0.3."""
+    restore_released(node, "followed")
+    position = node.state / "follow/pipe"
+    position.write_text(position.read_text().replace("a|b", "a|b\x1f2 32 32 1 3|2"))
+    process = node.start(*write_inputs(node, {"pipe": table(*RELEASED["pipe"], 4)}))
+    node.wait_for(lambda: len(numbered_rows(node, "pipe")) == 4)
+    node.shut_down(process)
+    assert list(numbered_rows(node, "pipe")[3][1].items())[1:] == [("a", 4), ("b", 2)]
+
+
+def a_replayed_header_after_numbered_columns_is_no_row(node):
+    for text, count in ("1,20\n", 1), ("1,20\npm25,10m_wind\n2,2\n3,2\n", 3):
+        process = node.start(*write_inputs(node, {"x": text}))
+        node.wait_for(lambda count=count: len(node.query("x")) == count + 1)
+        node.shut_down(process)
+    # As after a crash: the position is below the first row, and two more are stored.
+    position = node.state / "follow/x"
+    inode = position.read_text().split()[0]
+    position.write_text(f"{inode} 5 0 0 0\n\x1f2 44 0 0 1,20\n- 0 2\n- 0 0\n")
+    process = node.start(*write_inputs(node, {"x": text + "4,2\n"}))
+    node.wait_for(lambda: numbered_rows(node, "x")[-1][0] == 4)
+    node.shut_down(process)
+    assert [number for number, _ in numbered_rows(node, "x")] == [1, 2, 3, 4]
+
+
+def numbered_columns_stay_after_a_restart(node):
+    text = "0,1,2\n"  # the clock is not set yet
+    for number in 2, 3:
+        text += f"2026-01-02T03:04:0{number}Z,{number},2\n"
+        process = node.start(*write_inputs(node, {"y": text}))
+        node.wait_for(lambda number=number: len(node.query("y")) == number + 1)
+        node.shut_down(process)
+    assert [row["c2"] for row in recorded(node, "y")] == [1, 2, 3]
+    for rows in "kitchen,21C\n", "hall,20C\nhall,20\n":  # like a header and a row
+        assert node.record(rows) == 0
+    assert node.rows() == ["c1,c2", "kitchen,21C", "hall,20C", "hall,20"]
+
+
+def a_column_that_becomes_the_time_is_still_stored(node):
+    for name, head, row in (("x", ["v,seen"], "N,T"), ("y", [], '{"v":N,"seen":"T"}')):
+        for setting in ("--arrival-time", name), ("--time", f"{name}=seen"):
+            process = node.start("--stdin", name, *setting)
+            assert node.end(process, table(head, row, 2)) == 0
+        assert [list(each) for each in filled_rows(node, name)] == [
+            ["time", "v", "seen"]] * 4
 
 
 def other_names_are_reported(node):
@@ -267,9 +373,15 @@ CASES = (
     json_string_may_be_the_timestamp,
     first_row_needs_no_second,
     rows_of_several_lines_survive_kills,
-    piped_streams_of_0_3_keep_their_names,
-    followed_streams_of_0_3_keep_their_names,
-    parts_of_0_3_keep_their_names,
+    piped_streams_of_0_3_get_the_right_names,
+    followed_files_of_0_3_continue,
+    followed_files_of_0_3_are_replayed,
+    parts_of_0_3_continue,
+    parts_of_0_3_are_replayed,
+    a_row_saved_as_one_cell_is_split,
+    a_replayed_header_after_numbered_columns_is_no_row,
+    numbered_columns_stay_after_a_restart,
+    a_column_that_becomes_the_time_is_still_stored,
     other_names_are_reported,
 )
 

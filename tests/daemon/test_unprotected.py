@@ -4,6 +4,7 @@
 Usage: test_unprotected.py BUILD [CASE...]. Prints TAP.
 """
 
+import json
 import mmap
 import re
 import shutil
@@ -13,6 +14,7 @@ import struct
 import sys
 import tempfile
 import threading
+import time
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -335,6 +337,48 @@ def rules_that_cannot_fire_are_reported_once(site):
     expect(site.told(), [("protected", "rule:field"), ("protected", "rule:tag")])
 
 
+def rename_numbered_columns(site, is_running):
+    """Continues a file whose header row release 0.3 took for a row."""
+    frozen = json.loads((Path(__file__).parent / "state_0_3.json").read_text())
+    for name, text in frozen["followed"].items():
+        if "digit_name" in name:
+            (site.state / name).parent.mkdir(parents=True, exist_ok=True)
+            (site.state / name).write_bytes(text.encode())
+    site.set_clock(NOON + 6 * DAY - 8 * HOUR)  # an hour after the stored rows
+    header, path = "time,pm25,10m_wind\n", site.folder / "air.csv"
+    path.write_text(header + "".join(
+        f"2026-01-02T03:04:0{i}Z,{i + 1},2.5\n" for i in range(3)))
+
+    def append_rows(count, head=""):
+        for i in range(count):
+            now = time.strftime("%FT%TZ", time.gmtime(site.now_s))
+            with path.open("a") as file:
+                file.write(f"{head if i == 0 else ''}{now},{i % 7},2.5\n")
+            site.run(5 * MINUTE)
+            site.run(2, step_s=1)
+
+    site.configure("dust: digit_name:c2 > 50")
+    with (site.folder / "q.ini").open("a") as file:
+        file.write("[stream digit_name]\nfollow = air.csv\n")
+    site.start("--config", "q.ini")
+    if is_running:
+        append_rows(16)
+        expect(site.news(None), [])
+    append_rows(8, header)
+    (post,) = site.news(None)
+    expect((post["kind"], post["series"]), ("missing", "c2"))
+    assert "Rule: dust" in post["text"], post
+
+
+def a_rule_on_a_renamed_column_is_reported(site):
+    """Its stored values match, and it has no known pace."""
+    rename_numbered_columns(site, is_running=False)
+
+
+def a_working_rule_that_loses_its_column_is_reported(site):
+    rename_numbered_columns(site, is_running=True)
+
+
 def the_first_target_learns_of_earlier_problems(site):
     (site.folder / "q.ini").write_text("rule = typo: k:tmp > 5\n")
     site.start("--config", "q.ini")
@@ -591,6 +635,8 @@ CASES = [
     recorders_of_one_directory_have_their_own_gaps,
     a_damaged_note_does_no_harm,
     rules_that_cannot_fire_are_reported_once,
+    a_rule_on_a_renamed_column_is_reported,
+    a_working_rule_that_loses_its_column_is_reported,
     the_first_target_learns_of_earlier_problems,
     an_added_target_learns_of_active_problems,
     text_of_one_series_among_numbers_is_reported,

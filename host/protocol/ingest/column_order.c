@@ -99,7 +99,8 @@ static bool index_names(const struct lines *lines, size_t time,
 
 /*
  * Takes the order of the stored header, and fails unless that has every column.
- * It may also have the timestamp as an ordinary column, as in release 0.3.
+ * It may also have the timestamp as an ordinary column, for example if the
+ * setting `time` was added later.
  */
 static bool arrange_as_stored(struct lines *lines, size_t time) {
     struct column_order *order = &lines->order;

@@ -23,11 +23,6 @@ bool delimited_fits(struct qres_cell line, uint8_t separator, size_t columns) {
 }
 
 static bool fits_table(const struct lines *lines, struct qres_cell line) {
-    /* A stream of release 0.3 may have kept "1|2" as one value. */
-    if (lines->columns == 1 && !delimited_fits(qres_buffer_view(&lines->sample),
-                                               lines->separator, 1)) {
-        return qres_row_count_cells(line, lines->separator) == 1;
-    }
     return lines->columns != 0 &&
            delimited_fits(line, lines->separator, lines->columns);
 }
@@ -299,6 +294,10 @@ static int take_row(struct lines *lines, struct qres_cell marked,
         }
         result = table_start_begin(lines, &start);
     }
+    if (lines->preamble.is_replayed && start.names != lines->above.count) {
+        lines->header_was_row = table_start_was_row(
+            lines, header_lines_get(lines, start.names, separator), separator);
+    }
     if (result == QRES_OK && lines->above.count != 0) {
         result = header_lines_drop(lines, start.names, time);
     }
@@ -434,7 +433,9 @@ static int refine_kind(const struct lines *lines, struct qres_cell line,
         }
     } else if (*kind == QRES_LINE_LIKELY_ROW) {
         if (fits || header_lines_fit(lines, line, separator) ||
-            odd_lines_find(lines, line) != NULL) {
+            odd_lines_find(lines, line) != NULL ||
+            (lines->columns == 0 &&
+             table_start_is_numbered(lines, line, separator))) {
             *kind = QRES_LINE_ROW;
         }
     } else if (fits) {
@@ -492,13 +493,6 @@ int delimited_take(struct lines *lines, struct qres_cell line,
         return result == QRES_OK ? take_row(lines, line, separator, false, time)
                                  : result;
     }
-    if (kind == QRES_LINE_WORDS) {
-        return header_lines_add(lines, line, time);
-    }
-    result = table_start_as_stored(lines, plain, kind, &is_row);
-    if (result != QRES_OK || !is_row) {
-        return result == QRES_OK ? hold_line(lines, line, kind, time) : result;
-    }
-    result = header_lines_finish(lines, time);
-    return result == QRES_OK ? delimited_put_row(lines, plain, time) : result;
+    return kind == QRES_LINE_WORDS ? header_lines_add(lines, line, time)
+                                   : hold_line(lines, line, kind, time);
 }

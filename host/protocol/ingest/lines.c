@@ -29,7 +29,8 @@ void lines_notify_once(struct lines *lines, enum lines_notice notice,
     }
 }
 
-struct qres_cell lines_stored_heads(const struct lines *lines) {
+/* Lines of CSV, each with a timestamp column and other columns or fields. */
+static struct qres_cell stored_heads(const struct lines *lines) {
     return lines->recall != NULL ? lines->recall(lines->context)
                                  : qres_buffer_view(&lines->stored_heads);
 }
@@ -40,7 +41,7 @@ struct qres_cell lines_stored_heads(const struct lines *lines) {
  */
 struct qres_cell lines_stored_names(const struct lines *lines) {
     const struct cell_array *names = &lines->order.cells;
-    struct qres_cell heads = lines_stored_heads(lines);
+    struct qres_cell heads = stored_heads(lines);
     struct qres_cell best = qres_cell_of("");
     size_t best_score = 0;
 
@@ -121,9 +122,7 @@ struct qres_cell lines_trim(struct qres_cell text) {
 /* Pairs after other words may as well be a message between a table's rows. */
 static bool read_pairs(struct lines *lines, struct qres_cell line) {
     struct pairs_options options = {
-        .stored = qres_buffer_view(&lines->stored),
         .numeric = qres_buffer_view(&lines->stored_numeric),
-        .keeps_arrays = lines->is_part,
         .allows_words = memchr(line.text, '=', line.size) != NULL &&
                         !lines->is_established &&
                         !delimited_claims(lines, line)};

@@ -257,6 +257,8 @@ struct lines {
     uint64_t ahead_at;      /* its offset */
     bool skips_time_search; /* column_time.c is not used */
     bool is_below_names;    /* the text being put is a units row or the like */
+    /* An earlier run counted the last header as a row; the caller resets it. */
+    bool header_was_row;
     /* The line that ends next lacks its start or its end, so it is text. */
     bool is_fragment;
 

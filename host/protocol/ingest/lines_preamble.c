@@ -271,34 +271,6 @@ struct held_reading {
     struct qres_buffer listed; /* a header row made of listed names */
 };
 
-/* Whether an earlier release has stored this table under other names. */
-static bool renames_stored(const struct lines *lines,
-                           const struct held_reading *reading) {
-    struct qres_cell heads = lines_stored_heads(lines);
-    bool has_width = false;
-
-    for (size_t at = 0; at < heads.size;) {
-        struct qres_cell head = qres_line_next(heads, &at);
-        size_t count = qres_row_count_cells(head, ',');
-        bool fits = count == reading->cells || count == reading->cells + 1;
-        struct qres_cell rest = reading->names;
-        struct qres_cell name;
-
-        if (rest.size == 0 && fits &&
-            lines_names_include(head, qres_cell_of("c1"))) {
-            return false;
-        }
-        for (size_t i = 0; qres_row_next_cell(&rest, reading->separator, &name);
-             i++) {
-            if (i != 0 && lines_names_include(head, name)) {
-                return false;
-            }
-        }
-        has_width |= fits;
-    }
-    return has_width;
-}
-
 /* Replaces the dialect if the columns are aligned with spaces. */
 static int detect_aligned(struct held_reading *reading, struct qres_cell text) {
     struct qres_rewrite rewrite;
@@ -494,17 +466,8 @@ static int find_held_header(struct lines *lines, struct held_reading *reading) {
     if (reading->header.rows_from == 0) {
         return QRES_OK;
     }
-    if (!lines->preamble.is_replayed && renames_stored(lines, reading)) {
-        if (reading->names.size != 0) {
-            lines_notify_once(
-                lines, NOTICE_PREAMBLE,
-                "the stream has as many columns under other names, "
-                "so the preamble is read line by line; if the names "
-                "are wrong, record to a new stream");
-        }
-        reading->header = (struct qres_line_header){SIZE_MAX, 0};
-    } else if (reading->dialect.doubt != QRES_DOUBT_NONE ||
-               qres_header_doubt(&reading->dialect, &line) != NULL) {
+    if (reading->dialect.doubt != QRES_DOUBT_NONE ||
+        qres_header_doubt(&reading->dialect, &line) != NULL) {
         lines_notify_once(lines, NOTICE_DOUBTFUL_HEADER,
                           "warning: the preamble suggests that column names or "
                           "timestamps are misread; run `qres compress` on the "

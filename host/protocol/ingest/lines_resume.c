@@ -98,14 +98,17 @@ int lines_resume(struct lines *lines, struct qres_cell names) {
     unsigned long numbers[SAVED_COUNT] = {0};
     struct qres_cell row = read_state(&names, numbers);
     uint8_t separator = (uint8_t)numbers[SAVED_SEPARATOR];
-    bool has_table = row.size != 0 && !lines->by_name;
-    bool is_named =
-        separator == numbers[SAVED_NAMED_SEPARATOR] &&
-        qres_row_count_cells(row, separator) == numbers[SAVED_NAMED_COUNT];
+    size_t cells = qres_row_count_cells(row, separator);
+    /* Up to release 0.7, a row such as "1|2" could be saved as one cell. */
+    bool is_outdated = row.size != 0 && !delimited_fits(row, separator, cells);
+    bool has_table = row.size != 0 && !lines->by_name && !is_outdated;
+    bool is_named = separator == numbers[SAVED_NAMED_SEPARATOR] &&
+                    cells == numbers[SAVED_NAMED_COUNT];
     int result = QRES_OK;
 
     lines->is_resumed = true;
-    if (!(has_table && is_named) && numbers[SAVED_NAMED_COUNT] != 0) {
+    if (!is_outdated && !(has_table && is_named) &&
+        numbers[SAVED_NAMED_COUNT] != 0) {
         lines->named_separator = (uint8_t)numbers[SAVED_NAMED_SEPARATOR];
         lines->named_columns = numbers[SAVED_NAMED_COUNT];
         result = qres_buffer_put(&lines->named, names.text, names.size);

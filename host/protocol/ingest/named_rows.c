@@ -124,7 +124,7 @@ static size_t find_time_pair(struct lines *lines, struct named_row *row,
     return found;
 }
 
-/* Release 0.3 stored a timestamp that was not the first value as a column. */
+/* A column that the setting `time` selects later keeps receiving its values. */
 static bool keeps_time_column(const struct lines *lines, struct qres_cell key) {
     struct qres_cell stored = qres_buffer_view(&lines->stored);
     struct qres_cell first;

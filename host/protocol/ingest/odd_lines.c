@@ -110,15 +110,11 @@ static int release(struct lines *lines, const struct odd_line *first) {
             result = table_start_unnamed(lines, qres_buffer_view(&odd->text),
                                          odd->separator);
         }
-        /* The stored names may have given the table another delimiter. */
         if (result == QRES_OK) {
-            result =
-                first != NULL && odd >= first &&
-                        has_shape_of(first, text_of(odd)) &&
-                        qres_row_count_cells(text_of(odd), lines->separator) ==
-                            lines->columns
-                    ? delimited_put_row(lines, text_of(odd), odd->time)
-                    : keep_text(lines, odd);
+            result = first != NULL && odd >= first &&
+                             has_shape_of(first, text_of(odd))
+                         ? delimited_put_row(lines, text_of(odd), odd->time)
+                         : keep_text(lines, odd);
         }
     }
     lines->line_at = next_at;

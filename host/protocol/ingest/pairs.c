@@ -99,36 +99,20 @@ static bool put_literal(struct scan *scan, struct qres_cell value) {
 
 /* ---- JSON --------------------------------------------------------------- */
 
-/* Release 0.3 decoded only \", \\ and \/. */
-static size_t unescape_as_released(uint8_t *text, size_t size) {
-    size_t used = 0;
-
-    for (size_t i = 0; i < size; i++) {
-        i += text[i] == '\\' && i + 1 < size &&
-             strchr("\"\\/", text[i + 1]) != NULL;
-        text[used++] = text[i];
-    }
-    return used;
-}
-
 /* Appends the text between the quotes of a string to scan->text. */
-static bool decode_string(struct scan *scan, struct qres_cell body,
-                          bool as_released) {
+static bool decode_string(struct scan *scan, struct qres_cell body) {
     struct qres_buffer *text = &scan->text;
     size_t from = text->size;
 
     if (qres_buffer_put(text, body.text, body.size + 1) != QRES_OK) {
         return false;
     }
-    text->size =
-        from + (as_released ? unescape_as_released(text->data + from, body.size)
-                            : json_token_unescape(body, text->data + from));
+    text->size = from + json_token_unescape(body, text->data + from);
     csv_output_replace_nul(text, from);
     return true;
 }
 
-static bool put_path(struct scan *scan, const struct json_leaves *leaves,
-                     bool as_released) {
+static bool put_path(struct scan *scan, const struct json_leaves *leaves) {
     bool is_in_array = leaves->arrays != 0;
     char digits[JSON_INDEX_SIZE];
     bool is_put;
@@ -142,22 +126,9 @@ static bool put_path(struct scan *scan, const struct json_leaves *leaves,
     for (unsigned i = is_in_array ? scan->array_level : 0;
          is_put && i <= leaves->depth; i++) {
         is_put = (i == 0 || csv_output_plain(&scan->text, ".") == QRES_OK) &&
-                 decode_string(scan, json_leaves_key(leaves, i, digits),
-                               as_released);
+                 decode_string(scan, json_leaves_key(leaves, i, digits));
     }
     return is_put && put_name(scan, qres_buffer_view(&scan->text));
-}
-
-static bool put_key(struct scan *scan, const struct json_leaves *leaves,
-                    bool has_escapes) {
-    size_t before = scan->names->size;
-
-    if (has_escapes && put_path(scan, leaves, true) &&
-        pairs_has_name(scan->options->stored, last_name(scan, before))) {
-        return true;
-    }
-    scan->names->size = before;
-    return put_path(scan, leaves, false);
 }
 
 static bool must_quote(struct qres_cell name, struct qres_cell string,
@@ -176,8 +147,7 @@ static bool put_string(struct scan *scan, struct qres_cell name,
                        struct qres_cell string) {
     scan->text.size = 0;
     if (!decode_string(scan,
-                       (struct qres_cell){string.text + 1, string.size - 2},
-                       false)) {
+                       (struct qres_cell){string.text + 1, string.size - 2})) {
         return false;
     }
     string = qres_buffer_view(&scan->text);
@@ -189,8 +159,7 @@ static bool put_string(struct scan *scan, struct qres_cell name,
                          : csv_output_string);
 }
 
-static bool put_item(struct scan *scan, struct json_leaves *leaves,
-                     bool has_escapes) {
+static bool put_item(struct scan *scan, struct json_leaves *leaves) {
     struct json_token value = leaves->path[leaves->depth].value;
     struct json_scanner inner = {.input = value.span, .at = 1};
     bool is_object = value.kind == JSON_TOKEN_OBJECT;
@@ -208,15 +177,13 @@ static bool put_item(struct scan *scan, struct json_leaves *leaves,
         json_leaves_enter(leaves);
         return true;
     }
-    if (!put_key(scan, leaves, has_escapes && !is_in_array)) {
+    if (!put_path(scan, leaves)) {
         return false;
     }
     if (value.kind == JSON_TOKEN_STRING) {
         return put_string(scan, last_name(scan, before), value.span);
     }
-    if (!is_short || is_in_array ||
-        (scan->options->keeps_arrays &&
-         pairs_has_name(scan->options->stored, last_name(scan, before)))) {
+    if (!is_short || is_in_array) {
         return put_literal(scan, value.span);
     }
     /* The name of the array becomes the prefix of its elements. */
@@ -229,13 +196,12 @@ static bool put_item(struct scan *scan, struct json_leaves *leaves,
 }
 
 static bool read_object(struct scan *scan, struct qres_cell line) {
-    bool has_escapes = qres_cell_has(line, '\\');
     struct json_leaves leaves;
 
     json_leaves_begin(&leaves, (struct json_scanner){line, 0, JSON_LENIENT},
                       JSON_DEPTH_MAX);
     while (json_leaves_next(&leaves)) {
-        if (!put_item(scan, &leaves, has_escapes)) {
+        if (!put_item(scan, &leaves)) {
             return false;
         }
     }

@@ -174,12 +174,9 @@ bool json_extent_is_fragment(struct qres_cell line);
 /* ==== Key-value lines (pairs.c) =========================================== */
 
 struct pairs_options {
-    /* The last file's head: a key keeps its escapes if it has them there. */
-    struct qres_cell stored;
     /* A JSON string that looks like a number or null is quoted, unless its key
      * is among these columns. */
     struct qres_cell numeric;
-    bool keeps_arrays; /* as one cell, if `stored` has such a column */
     bool allows_words; /* before the first pair, and as units */
 };
 
@@ -256,11 +253,9 @@ int lines_keep_text(struct lines *lines, struct qres_cell line,
 int lines_put_tick(struct lines *lines);
 
 enum lines_notice {
-    NOTICE_NAMES_KEPT,
     NOTICE_NAMES_CHANGED,
     NOTICE_DATES_GUESSED,
     NOTICE_DATES_CHANGED,
-    NOTICE_PREAMBLE,
     NOTICE_DOUBTFUL_HEADER,
     NOTICE_STORED_PREAMBLE,
     NOTICE_REPEATED_NAME,
@@ -275,9 +270,7 @@ enum lines_notice {
 
 void lines_notify_once(struct lines *lines, enum lines_notice notice,
                        const char *message);
-/* Lines of CSV, each with a timestamp column and other columns or fields. */
-struct qres_cell lines_stored_heads(const struct lines *lines);
-/* The one that best matches the names in order.cells. */
+/* The stored head that best matches the names in order.cells. */
 struct qres_cell lines_stored_names(const struct lines *lines);
 /* Whether a line of CSV has the name, ignoring quotes and padding. */
 bool lines_names_include(struct qres_cell names, struct qres_cell name);
@@ -488,17 +481,19 @@ struct table_start {
     bool is_marked; /* the row had a byte order mark */
 };
 
-/* Begins the table; `start` changes if the stream keeps its stored names. */
-int table_start_begin(struct lines *lines, struct table_start *start);
+int table_start_begin(struct lines *lines, const struct table_start *start);
 /* The same for a row, with its byte order mark, that has no header above it. */
 int table_start_unnamed(struct lines *lines, struct qres_cell row,
                         uint8_t separator);
+/* Whether the stream's last file has the row's cells as c1, c2 and so on. */
+bool table_start_is_numbered(const struct lines *lines, struct qres_cell row,
+                             uint8_t separator);
 /*
- * Whether the stream stores a line that may be a header as a row, because
- * release 0.3 did. If so, the table is ready for it.
+ * Whether the run that is being replayed stored this header line as a row.
+ * Release 0.3 did so if a name began with a digit, and numbered the columns.
  */
-int table_start_as_stored(struct lines *lines, struct qres_cell line,
-                          enum qres_line_kind kind, bool *is_row);
+bool table_start_was_row(const struct lines *lines, struct qres_cell header,
+                         uint8_t separator);
 
 /* ==== Statsd (statsd.c) =================================================== */
 

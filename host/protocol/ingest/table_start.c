@@ -1,10 +1,8 @@
 /*
- * table_start.c: names the columns of a table, or keeps the stream's names.
+ * table_start.c: names the columns of a table, and compares them with the
+ * stream's stored names.
  *
- * Module: protocol/ingest. Release 0.3 knew no pipe delimiter, byte order mark
- * or units row, and took every line with a leading digit in a cell for a row.
- * If reading a table that way gives the names of the stream's last file, it is
- * read that way again, so that an upgrade never renames columns.
+ * Module: protocol/ingest.
  */
 #include <stdio.h>
 #include <string.h>
@@ -12,8 +10,7 @@
 #include "protocol_ingest_private.h"
 #include "text_csv.h"
 
-#define RELEASED_SEPARATORS ";\t,"
-#define NAMES_SHOWN_MAX     160 /* bytes in a message */
+#define NAMES_SHOWN_MAX 160 /* bytes in a message */
 
 struct table_reading {
     struct qres_cell row;
@@ -44,17 +41,6 @@ static int put_names(struct lines *lines, struct qres_cell names,
     return QRES_OK;
 }
 
-/* Releases up to 0.5 stored a timestamp with tabs as an ordinary column. */
-static bool was_ordinary_column(const struct lines *lines,
-                                struct qres_cell name, struct qres_cell cell) {
-    struct qres_cell stored = qres_buffer_view(&lines->stored);
-    struct qres_cell time;
-
-    return qres_cell_has(cell, '\t') && name.size != 0 &&
-           qres_row_next_cell(&stored, ',', &time) &&
-           lines_names_include(stored, name);
-}
-
 static int apply_reading(struct lines *lines, struct table_reading reading) {
     struct qres_cell names = reading.names;
     struct qres_cell name = {NULL, 0};
@@ -65,8 +51,7 @@ static int apply_reading(struct lines *lines, struct table_reading reading) {
     (void)qres_row_next_cell(&reading.row, reading.separator, &first);
     (void)qres_row_next_cell(&names, reading.separator, &name);
     lines->leads_with_time =
-        !reading.ignores_time && !was_ordinary_column(lines, name, first) &&
-        lines_detect_time(lines, name, first) &&
+        !reading.ignores_time && lines_detect_time(lines, name, first) &&
         (name.size == 0 || lines_rank_time(lines, name, true) != 0);
     lines->head.size = 0;
     return put_names(lines, reading.names,
@@ -112,10 +97,38 @@ static bool has_same_names(struct qres_cell a, struct qres_cell b) {
     return a.size == b.size && (a.size == 0 || qres_cell_same(a, b));
 }
 
-static bool has_stored_names(const struct lines *lines) {
-    return lines->stored.size != 0 && lines->head.size != 0 &&
-           has_same_names(qres_buffer_view(&lines->head),
-                          qres_buffer_view(&lines->stored));
+bool table_start_is_numbered(const struct lines *lines, struct qres_cell row,
+                             uint8_t separator) {
+    struct qres_cell stored = qres_buffer_view(&lines->stored);
+    size_t cells = qres_row_count_cells(row, separator);
+    char last[32];
+
+    (void)snprintf(last, sizeof last, "c%zu", cells);
+    return !lines_has_key(lines) &&
+           lines_names_include(stored, qres_cell_of("c1")) &&
+           lines_names_include(stored, qres_cell_of(last)) &&
+           qres_row_count_cells(stored, ',') == cells + 1;
+}
+
+bool table_start_was_row(const struct lines *lines, struct qres_cell header,
+                         uint8_t separator) {
+    struct qres_cell heads = qres_buffer_view(&lines->stored_heads);
+    bool has_numbered = false;
+
+    for (size_t at = 0; at < heads.size;) {
+        struct qres_cell head = qres_line_next(heads, &at);
+        struct qres_cell names = header;
+        struct qres_cell name;
+
+        while (qres_row_next_cell(&names, separator, &name)) {
+            if (!lines_is_time_column(name) &&
+                lines_names_include(head, name)) {
+                return false;
+            }
+        }
+        has_numbered |= lines_names_include(head, qres_cell_of("c1"));
+    }
+    return has_numbered && qres_line_numbers(header, separator) != 0;
 }
 
 size_t lines_part_prefix(struct qres_cell name, const char *part) {
@@ -169,74 +182,20 @@ static int shown_size(struct qres_cell names) {
     return names.size < NAMES_SHOWN_MAX ? (int)names.size : NAMES_SHOWN_MAX;
 }
 
-/* `head` has the names that the input gives. */
-static void notify_once(struct lines *lines, enum lines_notice notice,
-                        struct qres_cell head) {
+static void notify_change(struct lines *lines) {
     struct qres_cell stored = qres_buffer_view(&lines->stored);
-    char message[2 * NAMES_SHOWN_MAX + 160];
+    struct qres_cell head = qres_buffer_view(&lines->order.head);
+    char message[2 * NAMES_SHOWN_MAX + 80];
 
+    if (stored.size == 0 || lines_has_key(lines) ||
+        has_same_names(head, stored)) {
+        return;
+    }
     (void)snprintf(message, sizeof message,
-                   notice == NOTICE_NAMES_KEPT
-                       ? "keeping the recorded column names '%.*s' instead of "
-                         "'%.*s'; record to a new stream to use those"
-                       : "column names changed from '%.*s' to '%.*s'",
+                   "column names changed from '%.*s' to '%.*s'",
                    shown_size(stored), (const char *)stored.text,
                    shown_size(head), (const char *)head.text);
-    lines_notify_once(lines, notice, message);
-}
-
-/* Reads the table as release 0.3 did, and changes `start` to match. */
-static int read_as_released(struct lines *lines, struct table_start *start) {
-    size_t count = lines->above.count;
-    struct table_reading reading = {.row = start->row,
-                                    .separator = qres_line_first_separator(
-                                        start->row, RELEASED_SEPARATORS, false),
-                                    .ignores_time = start->is_marked};
-    int result;
-
-    start->separator = reading.separator;
-    start->names = count;
-    if (count != 0) {
-        struct qres_cell last =
-            qres_buffer_view(&lines->above.line[count - 1].text);
-
-        if (qres_line_numbers(last, reading.separator) == 0 &&
-            qres_row_count_cells(last, reading.separator) ==
-                qres_row_count_cells(start->row, reading.separator)) {
-            reading.names = last;
-            start->names = count - 1;
-        }
-    }
-    result = apply_reading(lines, reading);
-    /* A header that was taken for the first row had no time. */
-    if (result == QRES_OK && !has_stored_names(lines) && lines->is_resumed &&
-        reading.names.size == 0) {
-        reading.ignores_time = true;
-        result = apply_reading(lines, reading);
-    }
-    return result;
-}
-
-/* Replaces the reading that was just applied, if that keeps the names. */
-static int prefer_stored(struct lines *lines, struct table_start *start,
-                         struct table_reading reading) {
-    struct table_start released = *start;
-    struct qres_buffer head = lines->head;
-    int result;
-
-    lines->head = (struct qres_buffer){0};
-    result = read_as_released(lines, &released);
-    if (result == QRES_OK && has_stored_names(lines)) {
-        *start = released;
-        if (!has_same_names(qres_buffer_view(&head),
-                            qres_buffer_view(&lines->head))) {
-            notify_once(lines, NOTICE_NAMES_KEPT, qres_buffer_view(&head));
-        }
-    } else if (result == QRES_OK) {
-        result = apply_reading(lines, reading);
-    }
-    qres_buffer_free(&head);
-    return result;
+    lines_notify_once(lines, NOTICE_NAMES_CHANGED, message);
 }
 
 /* ---- a new table --------------------------------------------------------- */
@@ -269,16 +228,7 @@ static void continue_names(const struct lines *lines,
     }
 }
 
-static void notify_change(struct lines *lines) {
-    struct qres_cell head = qres_buffer_view(&lines->order.head);
-
-    if (lines->stored.size != 0 && !lines_has_key(lines) &&
-        !has_same_names(head, qres_buffer_view(&lines->stored))) {
-        notify_once(lines, NOTICE_NAMES_CHANGED, head);
-    }
-}
-
-int table_start_begin(struct lines *lines, struct table_start *start) {
+int table_start_begin(struct lines *lines, const struct table_start *start) {
     struct table_reading reading = {.row = start->row,
                                     .separator = start->separator};
     int result;
@@ -290,12 +240,14 @@ int table_start_begin(struct lines *lines, struct table_start *start) {
     } else {
         continue_names(lines, &reading);
     }
+    /*
+     * The table may have begun with a first cell that was not read as a time.
+     * Reading it as one now would give each number to the next column.
+     */
+    reading.ignores_time =
+        reading.names.size == 0 && (lines->is_resumed || start->is_marked) &&
+        table_start_is_numbered(lines, start->row, start->separator);
     result = apply_reading(lines, reading);
-    if (result == QRES_OK && lines->stored.size != 0 && !lines_has_key(lines) &&
-        !qres_cell_same(qres_buffer_view(&lines->head),
-                        qres_buffer_view(&lines->stored))) {
-        result = prefer_stored(lines, start, reading);
-    }
     lines->columns = result == QRES_OK ? lines->columns : 0;
     result = result == QRES_OK ? finish_start(lines, start) : result;
     if (result == QRES_OK) {
@@ -311,26 +263,4 @@ int table_start_unnamed(struct lines *lines, struct qres_cell row,
                                 line.size != row.size};
 
     return table_start_begin(lines, &start);
-}
-
-int table_start_as_stored(struct lines *lines, struct qres_cell line,
-                          enum qres_line_kind kind, bool *is_row) {
-    struct table_start start = {.row = line};
-    int result = QRES_OK;
-
-    if (lines->columns != 0) {
-        *is_row =
-            lines->named.size == 0 && has_stored_names(lines) &&
-            qres_row_count_cells(line, lines->separator) == lines->columns;
-    } else if (lines->stored.size != 0 && !lines_has_key(lines)) {
-        result = read_as_released(lines, &start);
-        *is_row = result == QRES_OK && start.names == lines->above.count &&
-                  has_stored_names(lines);
-        lines->columns = *is_row ? lines->columns : 0;
-        result = *is_row ? finish_start(lines, &start) : result;
-    }
-    if (*is_row && kind == QRES_LINE_LIKELY_NAMES) {
-        notify_once(lines, NOTICE_NAMES_KEPT, line);
-    }
-    return result;
 }

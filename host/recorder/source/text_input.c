@@ -31,6 +31,10 @@ static int on_parsed(void *context, bool is_text, struct qres_cell header,
     if (source->part != NULL && is_text) {
         parts_count_text(source->part);
     }
+    if (!is_text && source->lines.header_was_row) {
+        source->lines.header_was_row = false;
+        source->skip[content] -= source->skip[content] != 0;
+    }
     if (source->skip[content] != 0) {
         source->skip[content]--;
         return QRES_OK;
