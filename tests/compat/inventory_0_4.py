@@ -44,8 +44,6 @@ info --json stored/python/arrow-3.qres stored/python/pandas-3.qres \
 stored/files/large.qres
 info --json stored/files/preamble.csv-3.qres stored/files/utf-16le.tsv-3.qres
 compress --json utf-16le.tsv --encoding utf-16le --header 1
-compress series.csv --for 1.2 -o a.qres
-compress series.csv --for 1.3 -o b.qres
 node status --check --state state
 swarm init v --vector 4 --nodes 3 --aggregation clipped --validity 365d
 swarm add v

@@ -18,8 +18,7 @@ CALLS = """\
 decompress stored/files/merged.csv.qres -o merged.csv
 decompress stored/files/added.csv.qres -o added.csv
 compress --json merged.csv --level quick -o a.qres
-compress merged.csv --level 4 --for 1.4 -o b.qres
-compress merged.csv --level quick --for 1.3 -o c.qres
+compress merged.csv --level 4 -o b.qres
 append a.qres added.csv
 append --json a.qres added.csv --add-columns
 merge --json a.qres b.qres --sort --unique
