@@ -416,7 +416,7 @@ static enum exit_code read_gossip(struct swarm_founding *founding,
     return read_kinds(founding, options->kinds);
 }
 
-/* --vector keeps gossip where that suffices, so that release 0.4 can join. */
+/* --vector uses gossip where that suffices, because it requires no quorum. */
 static bool requires_committee(const struct swarm_founding *founding,
                                const struct options *options) {
     return find_training_option(options) != NULL ||
