@@ -85,16 +85,33 @@ add_custom_command(OUTPUT native.c DEPENDS build_native.py ${headers} VERBATIM
   COMMAND ${Python_EXECUTABLE} ${PROJECT_SOURCE_DIR}/build_native.py ${tree}
           native.c)
 add_library(_native SHARED native.c) # Zig cannot link a MODULE for macOS
-set_target_properties(_native PROPERTIES PREFIX "" SUFFIX .abi3.so)
-target_compile_definitions(_native PRIVATE Py_LIMITED_API=0x03090000
-  _FILE_OFFSET_BITS=64 _TIME_BITS=64)
+target_compile_definitions(_native PRIVATE _FILE_OFFSET_BITS=64 _TIME_BITS=64)
 target_link_libraries(_native PRIVATE
   qres_host_detection qres_host_dataset qres_host_series)
 
+function(ask_sysconfig out call)
+  execute_process(OUTPUT_VARIABLE answer COMMAND_ERROR_IS_FATAL ANY COMMAND
+    "${Python_EXECUTABLE}" -c "import sysconfig; print(sysconfig.${call}, end='')")
+  set(${out} "${answer}" PARENT_SCOPE)
+endfunction()
+
+# Free-threaded Python 3.14 has no stable ABI, so its module and wheel suit one
+# version. scikit-build-core then ignores wheel.py-api.
+ask_sysconfig(is_free_threaded "get_config_var('Py_GIL_DISABLED') or 0")
+if(NOT is_free_threaded)
+  set(suffix .abi3.so)
+  target_compile_definitions(_native PRIVATE Py_LIMITED_API=0x03090000)
+elseif(WIN32 OR CMAKE_CROSSCOMPILING)
+  message(FATAL_ERROR "free-threaded Python is not supported on Windows or in "
+                      "a cross build; use a Python with the GIL")
+else()
+  ask_sysconfig(suffix "get_config_var('EXT_SUFFIX')")
+endif()
+set_target_properties(_native PROPERTIES PREFIX "" SUFFIX "${suffix}")
+
 # Python's stable ABI has the same headers on all systems, except pyconfig.h.
-execute_process(OUTPUT_VARIABLE python_headers COMMAND ${Python_EXECUTABLE} -c
-  "import sysconfig; print(sysconfig.get_path('include'), end='')")
-if(NOT EXISTS ${python_headers}/Python.h)
+ask_sysconfig(python_headers "get_path('include')")
+if(NOT EXISTS "${python_headers}/Python.h")
   message(FATAL_ERROR "Python.h not found in ${python_headers}; install "
                       "python3-dev, or the wheel of a release")
 endif()

@@ -1,8 +1,8 @@
 """test_release.py: each way to install the Python package, and the release files.
 
 Usage: test_release.py [CASE...]. The cases linux, training, arm64 and two_processors*
-require root. Release files are built as needed, unless $QRES_RELEASE names a directory
-that has them.
+require root, and free_threaded requires micromamba. Release files are built as needed,
+unless $QRES_RELEASE names a directory that has them.
 """
 
 import gzip
@@ -90,6 +90,18 @@ def editable(work):
     python = install_and_use(work, "-e", PACKAGE, env=UNOPTIMISED)
     found = run(python, "-c", "import qres; print(qres.__file__)", cwd=work)
     assert found == f"{PACKAGE}/qres/__init__.py\n", found
+
+
+def free_threaded(work):
+    """DuckDB has no wheel for this interpreter, so first_use.py cannot run."""
+    python = work / "conda/bin/python"
+    run("micromamba", "create", "-qy", "-p", work / "conda", "-c", "conda-forge",
+        "--override-channels", "python-freethreading=3.14", "pip")
+    run(python, "-m", "pip", "wheel", "--no-deps", "-w", work, PACKAGE, env=UNOPTIMISED)
+    wheel, = work.glob("qres-*-cp314-cp314t-*.whl")
+    run(python, "-m", "pip", "install", f"{wheel}[pandas]")
+    run(python, PACKAGE / "tests/test_threads.py", ROOT, python.with_name("qres"))
+    run(python, FIRST_TRAINING)
 
 
 def release_file(work, target, pattern):
@@ -222,8 +234,8 @@ def cpu_features(work):
 
 
 CASES = {**{case.__name__: case for case in (
-    checkout, sdist, sdist_with_recorder, git_url, editable, linux, training, arm64,
-    static, windows, cpu_features)},
+    checkout, sdist, sdist_with_recorder, git_url, editable, free_threaded, linux,
+    training, arm64, static, windows, cpu_features)},
     "two_processors": partial(two_processors, variants=[[], ["--bits", "64"]]),
     "two_processors_masked": partial(two_processors, variants=[["--masked"]]),
     **{f"macos-{cpu}": partial(macos, cpu) for cpu in ("arm64", "x86_64")}}

@@ -96,13 +96,15 @@ class Calls:
         """A string for C that lives as long as this object."""
         if text is None:
             return ffi.NULL
-        self.keep.append(ffi.new("char[]", encode_text(text, what)))
-        return self.keep[-1]
+        string = ffi.new("char[]", encode_text(text, what))
+        self.keep.append(string)  # other threads append too
+        return string
 
     def hold(self, data: Any) -> Any:
         """The bytes of a buffer, for as long as this object lives."""
-        self.keep.append(ffi.from_buffer("uint8_t[]", data))
-        return self.keep[-1]
+        held = ffi.from_buffer("uint8_t[]", data)
+        self.keep.append(held)
+        return held
 
     def options(self, *, threads: Optional[int] = None,
                 time: Union[str, bytes, None] = None,

@@ -16,5 +16,5 @@ run_pip() {
 rm -rf "$venv/installed" "$venv/source"
 SKBUILD_CMAKE_DEFINE="QRES_REUSE_BUILD=$build" \
     run_pip wheel --no-deps --no-build-isolation -w "$venv/source/dist" "$package"
-run_pip install --no-deps --force-reinstall "$venv"/source/dist/qres-*-abi3-*.whl
+run_pip install --no-deps --force-reinstall "$venv"/source/dist/qres-*.whl
 touch "$venv/installed"
