@@ -56,11 +56,9 @@ if(Python3_FOUND AND TARGET qres AND NOT CMAKE_CROSSCOMPILING)
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_predictors.py
             $<TARGET_FILE:qres> --check)
 
-  if(TARGET qres-sim)
-    qres_test(bench.evidence LABELS long:evidence TIMEOUT 1800
-      COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_evidence.py
-              ${PROJECT_BINARY_DIR} --check)
-  endif()
+  qres_test(bench.evidence LABELS long:evidence TIMEOUT 1800
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_evidence.py
+            ${PROJECT_BINARY_DIR} --check)
 
   # Exact sizes of the shipped samples; run_sizes.py --write takes new ones.
   if(NOT QRES_SANITIZE) # the same sizes
@@ -70,7 +68,7 @@ if(Python3_FOUND AND TARGET qres AND NOT CMAKE_CROSSCOMPILING)
   endif()
 endif()
 
-if(TARGET qres_host_training AND NOT CMAKE_CROSSCOMPILING)
+if(NOT CMAKE_CROSSCOMPILING)
   add_executable(train_prior train_prior.c)
   target_link_libraries(train_prior PRIVATE qres_host_training libqres qres_flags)
   if(Python3_FOUND AND TARGET qres)
@@ -81,8 +79,7 @@ if(TARGET qres_host_training AND NOT CMAKE_CROSSCOMPILING)
 endif()
 
 # A prior that a swarm trained, on nodes that it never heard.
-if(Python3_FOUND AND TARGET qres_host_training AND TARGET qres_host_crypto
-   AND NOT CMAKE_CROSSCOMPILING)
+if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING)
   add_executable(swarm_prior swarm_prior.c share.c)
   target_link_libraries(swarm_prior PRIVATE qres_host_training qres_host_crypto
     libqres qres_flags m)
@@ -110,7 +107,7 @@ if(hosted AND NOT CMAKE_CROSSCOMPILING)
 endif()
 
 # The accuracy of the global model at epsilon 1, without processes or proofs.
-if(Python3_FOUND AND TARGET qres_host_privacy AND NOT CMAKE_CROSSCOMPILING)
+if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING)
   add_executable(noise_accuracy noise_accuracy.c)
   target_include_directories(noise_accuracy PRIVATE
                              ${PROJECT_SOURCE_DIR}/core/swarm)
@@ -161,7 +158,7 @@ if(Python3_FOUND AND TARGET qres AND NOT CMAKE_CROSSCOMPILING)
 endif()
 
 # A loss of power: models come back bit for bit, at once, and cost less.
-if(TARGET qres_host_training AND NOT CMAKE_CROSSCOMPILING)
+if(NOT CMAKE_CROSSCOMPILING)
   add_executable(reboot reboot.c)
   target_compile_definitions(reboot PRIVATE _DEFAULT_SOURCE)
   target_link_libraries(reboot PRIVATE qres_host_training libqres qres_flags m)
@@ -170,7 +167,7 @@ if(TARGET qres_host_training AND NOT CMAKE_CROSSCOMPILING)
 endif()
 
 # Forecast errors on real fleets, alone and with the fleet's weights.
-if(Python3_FOUND AND TARGET qres_host_hourly AND NOT CMAKE_CROSSCOMPILING)
+if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING)
   add_executable(forecast_fleet forecast_fleet.c)
   target_link_libraries(forecast_fleet PRIVATE qres_host_hourly qres_flags)
   qres_test(bench.forecast LABELS bench:sets TIMEOUT 1800
@@ -179,7 +176,7 @@ if(Python3_FOUND AND TARGET qres_host_hourly AND NOT CMAKE_CROSSCOMPILING)
 endif()
 
 # What a member can take of slots and of garbage.
-if(TARGET qres_host_fleet AND NOT CMAKE_CROSSCOMPILING)
+if(NOT CMAKE_CROSSCOMPILING)
   add_executable(link_load link_load.c)
   target_include_directories(link_load PRIVATE ${PROJECT_SOURCE_DIR}/core/link)
   target_link_libraries(link_load PRIVATE qres_host_fleet qres_flags)
@@ -187,16 +184,15 @@ if(TARGET qres_host_fleet AND NOT CMAKE_CROSSCOMPILING)
 endif()
 
 # Swarms of 1,000 to 10,000 nodes.
-if(Python3_FOUND AND TARGET qres-sim AND NOT CMAKE_CROSSCOMPILING)
+if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING)
   qres_test(bench.scale LABELS bench:scale TIMEOUT 7200
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_scale.py
             $<TARGET_FILE:qres-sim>)
 endif()
 
 # A vector swarm of 16 recorders beside Flower; skipped without flwr.
-if(Python3_FOUND AND TARGET qresd AND TARGET libqres_shared
-   AND CMAKE_SYSTEM_NAME STREQUAL Linux AND NOT CMAKE_CROSSCOMPILING
-   AND NOT QRES_SANITIZE)
+if(Python3_FOUND AND CMAKE_SYSTEM_NAME STREQUAL Linux
+   AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
   qres_test(bench.federated LABELS bench:federated TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_federated.py
             ${PROJECT_BINARY_DIR} --check)
@@ -206,7 +202,7 @@ if(Python3_FOUND AND TARGET qresd AND TARGET libqres_shared
 endif()
 
 # The recorder beside VictoriaMetrics and InfluxDB; skipped without them.
-if(Python3_FOUND AND TARGET qresd AND CMAKE_SYSTEM_NAME STREQUAL Linux
+if(Python3_FOUND AND CMAKE_SYSTEM_NAME STREQUAL Linux
    AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
   qres_test(bench.ingest LABELS bench:ingest TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_ingest.py
@@ -217,9 +213,7 @@ if(Python3_FOUND AND TARGET qresd AND CMAKE_SYSTEM_NAME STREQUAL Linux
   qres_test(bench.sensor_check LABELS bench:ingest TIMEOUT 1800
     COMMAND ${Python3_EXECUTABLE}
             ${CMAKE_CURRENT_SOURCE_DIR}/run_sensor_check.py ${PROJECT_BINARY_DIR})
-  if(TARGET qres_host_fleet)
-    qres_test(bench.evolution LABELS bench:sets TIMEOUT 1800
-      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_evolution.py ${PROJECT_BINARY_DIR}
-              --check)
-  endif()
+  qres_test(bench.evolution LABELS bench:sets TIMEOUT 1800
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_evolution.py ${PROJECT_BINARY_DIR}
+            --check)
 endif()

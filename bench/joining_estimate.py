@@ -1,7 +1,7 @@
 """joining_estimate.py: measures the first estimate on real recorders.
 
 run_bottleneck.py calls measure() and writes its result. Requires NumPy, and a qresd
-with libsodium and the HTTP server. All sockets are on loopback.
+with the recorder. All sockets are on loopback.
 """
 
 from __future__ import annotations

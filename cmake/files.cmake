@@ -25,7 +25,7 @@ get_target_property(files_version libqres_shared VERSION)
 get_target_property(files_soversion libqres_shared SOVERSION)
 set_target_properties(libqres_files_shared PROPERTIES
   VERSION ${files_version} SOVERSION ${files_soversion} EXPORT_NAME files)
-target_link_libraries(libqres_files_shared PRIVATE m ${zlib} Threads::Threads
+target_link_libraries(libqres_files_shared PRIVATE m "${ZLIB_LIBRARY}" Threads::Threads
   PUBLIC libqres_shared)
 # It finds libqres.so beside it, wherever both are installed.
 set_target_properties(libqres_files_shared PROPERTIES
@@ -47,7 +47,7 @@ if(CMAKE_OBJCOPY AND CMAKE_EXECUTABLE_FORMAT STREQUAL ELF
   set_source_files_properties(${files_object} PROPERTIES
     EXTERNAL_OBJECT ON GENERATED ON)
   set_target_properties(libqres_files PROPERTIES EXPORT_NAME files_static)
-  target_link_libraries(libqres_files INTERFACE libqres m ${zlib}
+  target_link_libraries(libqres_files INTERFACE libqres m "${ZLIB_LIBRARY}"
     ${CMAKE_THREAD_LIBS_INIT})
   add_library(qres::files_static ALIAS libqres_files)
   list(APPEND files_libraries libqres_files)

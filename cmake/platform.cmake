@@ -1,4 +1,4 @@
-# cmake/platform.cmake: the differences between POSIX and Windows builds.
+# cmake/platform.cmake: the sources and flags of each system and build shape.
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
              tools/portable.txt)
@@ -8,9 +8,24 @@ list(JOIN portable_paths "|" portable_paths)
 list(JOIN posix_paths "|" posix_paths)
 string(REPLACE "!" "" posix_paths "${posix_paths}")
 
-# Removes the sources that the target system does not build from a list of
+# The starts of the paths that the file tools omit.
+string(JOIN "|" full_build_paths
+  apps/qres/bench/bench_peers apps/qres/beside_program
+  "apps/qres/commands/(cert|model|proof|swarm)_"
+  host/base/os/child_process
+  host/protocol/client/curl_ host/protocol/http/
+  "host/protocol/mqtt/mqtt_(client|dial|library|outbox|packets)"
+  host/recorder/
+  "host/replica/forward/forward_(http|mqtt|sender)"
+  "host/swarm/crypto/(link_config|node_keys|public_sum|ristretto|sodium_)"
+  "host/swarm/(fleet|history|masking|member|proof)/")
+
+# Removes the sources that this build does not compile from a list of
 # paths that are relative to the root of the tree.
 macro(qres_select_sources list)
+  if(NOT full_build)
+    list(FILTER ${list} EXCLUDE REGEX "^(${full_build_paths})")
+  endif()
   if(WIN32)
     list(FILTER ${list} INCLUDE REGEX "^(${portable_paths})")
     list(FILTER ${list} EXCLUDE REGEX "^(${posix_paths})|_posix\\.c$")

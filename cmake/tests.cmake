@@ -119,13 +119,6 @@ if(hosted AND NOT CMAKE_CROSSCOMPILING)
     target_compile_definitions(test_signer PRIVATE QRES_CHECKED)
     target_link_libraries(test_signer PRIVATE qres_flags)
     file(GLOB unit_tests CONFIGURE_DEPENDS tests/unit/test_*.c)
-    if(NOT TARGET qres_host_fleet) # without libsodium
-      list(FILTER unit_tests EXCLUDE REGEX
-           "/test_(estimate|link|masking|member|proof)[^/]*$")
-    endif()
-    if(NOT TARGET qresd)
-      list(FILTER unit_tests EXCLUDE REGEX "/test_(host_recorder[^/]*|os_child.c)$")
-    endif()
     foreach(source ${unit_tests})
       add_unit_test(${source})
     endforeach()

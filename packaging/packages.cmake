@@ -21,7 +21,7 @@ set(CPACK_INSTALL_DEFAULT_DIRECTORY_PERMISSIONS
     OWNER_READ OWNER_WRITE OWNER_EXECUTE
     GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 set(CPACK_COMPONENTS_ALL library development qres)
-if(TARGET qresd)
+if(full_build)
   list(APPEND CPACK_COMPONENTS_ALL qresd)
 endif()
 
@@ -54,8 +54,6 @@ libqres-files.")
 
 set(CPACK_DEBIAN_QRES_PACKAGE_NAME qres)
 set(CPACK_DEBIAN_QRES_PACKAGE_SECTION utils)
-# These are loaded by name, so dpkg-shlibdeps does not see them.
-list(JOIN lazy_packages ", " CPACK_DEBIAN_QRES_PACKAGE_DEPENDS)
 set(CPACK_COMPONENT_QRES_DESCRIPTION
 "lossless compressor for sensor time series
 Compresses CSV, JSON Lines, NumPy arrays and raw samples, reads selected columns
@@ -64,7 +62,11 @@ Includes qres-sim, a simulator for federated learning in sensor swarms.")
 
 set(CPACK_DEBIAN_QRESD_PACKAGE_NAME qresd)
 set(CPACK_DEBIAN_QRESD_PACKAGE_SECTION utils)
-set(CPACK_DEBIAN_QRESD_PACKAGE_RECOMMENDS "qres, tzdata")
+# dpkg-shlibdeps does not see the libraries that are loaded on demand. Only
+# forwarding, notifications and HTTPS need libcurl and OpenSSL.
+set(CPACK_DEBIAN_QRESD_PACKAGE_DEPENDS "libmosquitto1 (>= 2.0)")
+set(CPACK_DEBIAN_QRESD_PACKAGE_RECOMMENDS
+    "qres, tzdata, libcurl4, ca-certificates, libssl3")
 set(CPACK_DEBIAN_QRESD_PACKAGE_CONTROL_EXTRA
     ${PROJECT_SOURCE_DIR}/packaging/debian/conffiles
     ${PROJECT_SOURCE_DIR}/packaging/debian/postinst
@@ -75,15 +77,5 @@ set(CPACK_COMPONENT_QRESD_DESCRIPTION
 Records rows from standard input, files, serial ports, UDP, HTTP and MQTT into
 compressed files that survive crashes and power loss. Detects drifting, stuck
 and offline sensors, and serves an HTTP API and Prometheus metrics.")
-if(mosquitto) # loaded by name, so dpkg-shlibdeps does not see it
-  set(CPACK_DEBIAN_QRESD_PACKAGE_DEPENDS "libmosquitto1 (>= 2.0)")
-endif()
-if(curl) # the same, and only forwarding and notifications need it
-  string(APPEND CPACK_DEBIAN_QRESD_PACKAGE_RECOMMENDS
-         ", libcurl4, ca-certificates")
-endif()
-if(openssl) # the same, for HTTPS
-  string(APPEND CPACK_DEBIAN_QRESD_PACKAGE_RECOMMENDS ", libssl3")
-endif()
 
 include(CPack)

@@ -15,16 +15,21 @@ from debian_packages import Missing, unpack
 
 GLIBC_MINOR = 34  # required by the libraries of Debian 12
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
-# For each package, its file and the name under which CMake looks for it.
+# For each package, its files. CMake finds a shared library without its version.
 BUNDLED = {
-    "libhttp-parser-dev": ("libhttp_parser.a", "libhttp_parser.a"),
-    "libmd-dev": ("libmd.a", "libmd.a"),
-    "libpcre2-dev": ("libpcre2-8.a", "libpcre2-8.a"),
-    "libsodium-dev": ("libsodium.a", "libsodium.a"),
+    "libbrotli-dev": ("libbrotlicommon.a", "libbrotlidec.a", "libbrotlienc.a"),
+    "libbz2-dev": ("libbz2.a",),
+    "libhttp-parser-dev": ("libhttp_parser.a",),
+    "liblz4-dev": ("liblz4.a",),
+    "liblzma-dev": ("liblzma.a",),
+    "libmd-dev": ("libmd.a",),
+    "libpcre2-dev": ("libpcre2-8.a",),
+    "libsodium-dev": ("libsodium.a",),
     # Its archive makes the linker copy `environ`. Zig does not know the aliases of
     # that symbol in glibc, so the copy would stay NULL.
-    "libuv1-dev": ("libuv.so.1", "libuv.so"),
-    "libwslay-dev": ("libwslay.so.1", "libwslay.so"),  # it has no archive
+    "libuv1-dev": ("libuv.so.1",),
+    "libwslay-dev": ("libwslay.so.1",),  # it has no archive
+    "libzstd-dev": ("libzstd.a",),
 }
 SHARED = ("libuv1", "libwslay1")  # the packages with the two .so.1 files
 # Every qresd loads these from the system, at their first use.
@@ -44,7 +49,8 @@ def add_libraries(prefix: Path, cpu: str) -> list[Path]:
             sys.exit(f"cannot download {error}; check the package sources of apt")
         for headers in usr / "include", usr / "include" / multiarch:
             shutil.copytree(headers, prefix / "include", dirs_exist_ok=True)
-        for names in BUNDLED.values():
-            for name in names:
-                shutil.copy(usr / "lib" / multiarch / names[0], prefix / "lib" / name)
-    return [prefix / "lib" / name for name, _ in BUNDLED.values() if ".so" in name]
+        files = [name for names in BUNDLED.values() for name in names]
+        for name in files:
+            for copy in {name, name.removesuffix(".1")}:
+                shutil.copy(usr / "lib" / multiarch / name, prefix / "lib" / copy)
+    return [prefix / "lib" / name for name in files if ".so" in name]

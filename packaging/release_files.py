@@ -27,6 +27,7 @@ GLIBC_MINOR = 28
 NOTICES = "THIRD-PARTY-NOTICES.txt"
 # With -O3 throughout, Zig's wheels exceed their limits. Only -Xclang overrides it.
 SMALL_CODE = "-Ccmake.define.QRES_COLD_FLAGS=SHELL:-Xclang -Os"
+FILE_TOOLS_ONLY = "-Ccmake.define.QRES_FILE_TOOLS_ONLY="
 
 # The platform tag and Zig's target.
 ZIG_WHEELS = {
@@ -93,12 +94,9 @@ def build_recorder_wheel(output: Path, target: str) -> None:
     toolchain = make_toolchain(directory, f"{cpu}-linux-gnu.2.{minor}")
     libraries = recorder_libraries.add_libraries(directory / "root/usr", cpu)
     shared = ";".join(map(str, libraries))
-    wheel = build_wheel(output, target, f"manylinux_2_{minor}_{cpu}", toolchain,
-                        f"-Ccmake.define.QRES_BUNDLED_LIBRARIES={shared}", SMALL_CODE,
-                        size_max=RECORDER_WHEEL_SIZE_MAX)
-    if not zipfile.Path(wheel, f"qres-{VERSION}.data/data/bin/qresd").exists():
-        sys.exit(f"{wheel}: qresd is missing; add its libraries to "
-                 "packaging/recorder_libraries.py")
+    build_wheel(output, target, f"manylinux_2_{minor}_{cpu}", toolchain,
+                f"-Ccmake.define.QRES_BUNDLED_LIBRARIES={shared}", SMALL_CODE,
+                f"{FILE_TOOLS_ONLY}OFF", size_max=RECORDER_WHEEL_SIZE_MAX)
 
 
 def read_licences(output: Path) -> dict[str, bytes]:
@@ -121,7 +119,8 @@ def build_static(output: Path) -> None:
     build = WORK / "static"
     toolchain = make_toolchain(WORK / "zig/static", "x86_64-linux-musl")
     run("cmake", "-S", PACKAGE, "-B", build, "-G", "Ninja", "--toolchain", toolchain,
-        "-DCMAKE_BUILD_TYPE=Release", f"-DPython_EXECUTABLE={sys.executable}")
+        "-DCMAKE_BUILD_TYPE=Release", "-DQRES_FILE_TOOLS_ONLY=ON",
+        f"-DPython_EXECUTABLE={sys.executable}")
     run("cmake", "--build", build, "--target", "qres")
     command = build / "tree/qres"
     stem = f"qres-{VERSION}-linux-x86_64"
@@ -138,7 +137,7 @@ def build_target(output: Path, target: str) -> None:
     if target in ZIG_WHEELS:
         tag, triple = ZIG_WHEELS[target]
         build_wheel(output, target, tag, make_toolchain(WORK / "zig" / target, triple),
-                    SMALL_CODE)
+                    SMALL_CODE, f"{FILE_TOOLS_ONLY}ON")
     elif target in RECORDER_WHEELS:
         build_recorder_wheel(output, target)
     elif target == "windows":

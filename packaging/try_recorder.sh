@@ -6,13 +6,6 @@ emulator=${1:-env} program=/usr/bin/qresd
 cd "$(mktemp -d)"
 trap '[ $? = 0 ] || cat log >&2' EXIT
 
-# CMake omits the features whose libraries it does not find.
-for library in libcurl libmosquitto libpcre2-8 libsodium libssl libwslay libz; do
-    if ! grep -qF $library.so /usr/bin/qresd; then
-        echo "qresd was built without $library" >log
-        exit 1
-    fi
-done
 openssl req -x509 -newkey ed25519 -nodes -subj /CN=localhost -keyout key.pem \
     -out certificate.pem 2>log
 

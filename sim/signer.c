@@ -36,7 +36,8 @@ void sim_derive(const struct sim_scenario *scenario, const char *purpose,
     sim_source_derive(&source, host, out);
 }
 
-#ifdef QRES_HAVE_SODIUM
+/* The builds for WebAssembly and other processors have no libsodium. */
+#ifdef SIM_HAVE_COMMITTEE
 
 int sim_signer_knows(uint32_t signatures) {
     return signatures <= SIM_SIGNATURES_ED25519;

@@ -10,7 +10,7 @@ trap 'rm -rf "$joined"' EXIT
 "$tools/join_sources.py" "$joined" .
 # ctuuninitvar takes the address of an array for a use of its elements.
 cppcheck --quiet --std=c11 --error-exitcode=1 --inline-suppr -j 2 \
-    -DQRES_CHECKED -DQRES_HAVE_UV --max-configs=1 \
+    -DQRES_CHECKED --max-configs=1 \
     --enable=warning,performance,portability \
     --suppress=missingIncludeSystem --suppress=ctuuninitvar \
     -I include -I host/base/collections -I host/base/io \

@@ -26,7 +26,7 @@ def try_alone(compiler, language, root, header, report):
     below = tree.host_modules(root).get(module, [])
     command = [compiler, *language, *WARNINGS, f"-I{root}/include",
                f"-I{header.parent}", *(f"-I{root}/host/{room}" for room in below),
-               "-D_POSIX_C_SOURCE=200809L", "-DQRES_HAVE_UV", "-"]
+               "-D_POSIX_C_SOURCE=200809L", "-"]
     done = subprocess.run(command, input=f'#include "{header}"\n' * 2,
                           capture_output=True, text=True)
     if done.returncode:

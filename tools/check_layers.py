@@ -27,8 +27,7 @@ SIM_FORBIDDEN = re.compile(r"^(time|unistd|poll|netdb)\.h$|^(sys|netinet)/")
 PORTABLE_HEADERS = FREESTANDING | set(KERNELS) | {
     "assert.h", "ctype.h", "errno.h", "float.h", "inttypes.h", "math.h",
     "stdalign.h", "stdatomic.h", "stdio.h", "stdlib.h", "strings.h", "time.h",
-    "zlib.h", "zstd.h", "lzma.h", "lz4.h", "lz4hc.h", "bzlib.h",
-    "brotli/decode.h", "brotli/encode.h"}
+    "zlib.h"}
 # Those headers also declare functions that Windows lacks, or that mishandle
 # Unicode names, open files, large offsets, early dates or binary data there.
 UNPORTABLE = re.compile(

@@ -5,8 +5,6 @@
  */
 #include "qres/base.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include "events_report.h"
 
 #include <inttypes.h>
@@ -279,5 +277,3 @@ void events_report_end(struct events_report *report, size_t left_out) {
         json_close(&report->json, '}');
     }
 }
-
-#endif

@@ -7,27 +7,22 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#ifdef QRES_HAVE_SODIUM
 #include "ghost.h"
-#endif
 #include "outcome.h"
 #include "wall_clock.h"
 
-#ifdef QRES_HAVE_SODIUM
 static void show_round(const struct sim_scenario *scenario, uint32_t number,
                        uint32_t count) {
     (void)fprintf(stderr, "\r\033[K%s: round %u of %u ", scenario->name, number,
                   count);
     (void)fflush(stderr);
 }
-#endif
 
 enum exit_code outcome_mask(struct outcome *outcome,
                             const struct sim_scenario *scenario,
                             const struct sim_options *options) {
     double begun = monotonic_s();
     int result = QRES_E_MEMORY;
-#ifdef QRES_HAVE_SODIUM
     bool shows = !options->quiet && isatty(STDERR_FILENO) == 1;
     uint32_t most =
         (uint32_t)(scenario->world.time_us / scenario->swarm.period_us);
@@ -50,9 +45,6 @@ enum exit_code outcome_mask(struct outcome *outcome,
     }
     outcome->events = outcome->verdict.total.steps;
     outcome->bytes_without = outcome->verdict.bytes_mean;
-#else
-    (void)options; /* the scenario was refused before */
-#endif
     outcome->seconds = monotonic_s() - begun;
     return result == QRES_OK
                ? EXIT_CODE_DONE

@@ -6,8 +6,6 @@
 #include "base_collections.h"
 #include "sim_options.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -92,12 +90,3 @@ enum exit_code run_prove(const struct sim_options *options) {
                        "check failed: a proof was wrongly accepted or "
                        "rejected, or a sum is wrong; please report this bug");
 }
-
-#else
-
-enum exit_code run_prove(const struct sim_options *options) {
-    (void)options;
-    return say(EXIT_CODE_FAULT, "prove requires a build with libsodium");
-}
-
-#endif

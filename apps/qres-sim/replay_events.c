@@ -9,8 +9,6 @@
 
 #include "outcome.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include "event_log.h"
 #include "events_report.h"
 
@@ -129,16 +127,3 @@ enum exit_code replay_events(const struct sim_options *options,
     return report.all.others != 0 && code != EXIT_CODE_FAULT ? EXIT_CODE_NO
                                                              : code;
 }
-
-#else
-
-enum exit_code replay_events(const struct sim_options *options,
-                             const uint8_t *bytes, size_t size) {
-    (void)bytes;
-    (void)size;
-    return say(EXIT_CODE_FAULT,
-               "%s: replaying an event log requires a build with libsodium",
-               options->operand);
-}
-
-#endif

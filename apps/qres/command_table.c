@@ -14,6 +14,13 @@
 #define POSIX_NOTE      ""
 #endif
 
+/* For those that cmake/platform.cmake excludes from the file tools. */
+#ifdef QRES_FILE_TOOLS_ONLY
+#define FULL_ONLY(run) NULL
+#else
+#define FULL_ONLY(run) run
+#endif
+
 const struct cli_command command_table[COMMAND_COUNT] = {
     [COMMAND_COMPRESS] =
         {"compress", "IN...", "compress CSV, JSON, NumPy or raw sample files",
@@ -490,9 +497,9 @@ command_run *const command_runs[COMMAND_COUNT] = {
     [COMMAND_NODE] = POSIX_ONLY(run_node),
     [COMMAND_BACKUP] = POSIX_ONLY(run_backup),
     [COMMAND_RESTORE] = POSIX_ONLY(run_restore),
-    [COMMAND_SWARM] = POSIX_ONLY(run_swarm),
-    [COMMAND_CERT] = POSIX_ONLY(run_cert),
-    [COMMAND_PROOF] = POSIX_ONLY(run_proof),
+    [COMMAND_SWARM] = FULL_ONLY(run_swarm),
+    [COMMAND_CERT] = FULL_ONLY(run_cert),
+    [COMMAND_PROOF] = FULL_ONLY(run_proof),
     [COMMAND_PRIVACY] = POSIX_ONLY(run_privacy),
     [COMMAND_HELP] = run_help,
     [COMMAND_UPLINK] = POSIX_ONLY(run_uplink),

@@ -1,8 +1,8 @@
 /*
  * full_command.h: hands a command to another installation of qres.
  *
- * Program: qres. A wheel's qres lacks libsodium, and precedes a complete qres
- * on the PATH. Installing the Python package must not remove commands.
+ * Program: qres. A wheel with only the file tools precedes a complete qres on
+ * the PATH. Installing the Python package must not remove commands.
  */
 #ifndef QRES_FULL_COMMAND_H
 #define QRES_FULL_COMMAND_H

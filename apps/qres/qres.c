@@ -18,6 +18,15 @@
 #include "base_os.h"
 #endif
 
+#ifdef QRES_PORTABLE_ONLY
+#define OMITTED_TEXT "this command requires Linux or macOS"
+#else
+#define OMITTED_TEXT                                                           \
+    "this qres has only the file tools; on Linux, install the manylinux_2_34 " \
+    "wheel (64-bit x86 or ARM, glibc 2.34 or later) or the Debian packages "   \
+    "(also 32-bit ARM); or build again with QRES_FILE_TOOLS_ONLY=OFF"
+#endif
+
 static bool is_one_of(const char *word, const char *a, const char *b) {
     return strcmp(word, a) == 0 || strcmp(word, b) == 0;
 }
@@ -55,8 +64,7 @@ static enum exit_code run_command(const char *program, enum command_id command,
     if (command_runs[command] == NULL &&
         (word_count == 0 ||
          !is_one_of(words[word_count - 1], "--help", "-h"))) {
-        say("%s: this command requires Linux or macOS",
-            command_table[command].name);
+        say("%s: " OMITTED_TEXT, command_table[command].name);
         return EXIT_CODE_INTERNAL;
     }
     code = options_parse(&options, command, word_count, words);
@@ -100,16 +108,15 @@ int main(int argc, const char **argv) {
     if (!cli_find_command(&line, argv[1])) {
         return (int)say_usage(NULL, "%s", line.message);
     }
-#if !defined(QRES_HAVE_SODIUM) && !defined(QRES_PORTABLE_ONLY)
-    if (line.command == COMMAND_SWARM || line.command == COMMAND_CERT ||
-        line.command == COMMAND_PROOF) {
+#ifndef QRES_PORTABLE_ONLY
+    if (command_runs[line.command] == NULL) {
         full_command_run(argv);
     }
-#endif
-#ifndef QRES_PORTABLE_ONLY
     if (line.command == COMMAND_COMPRESS ||
         line.command == COMMAND_DECOMPRESS) {
         heap_use_huge_pages();
+    } else if (line.command == COMMAND_CAT) {
+        heap_retain();
     }
 #endif
     return (int)close_output(run_command(argv[0], (enum command_id)line.command,

@@ -43,13 +43,6 @@ void say(const char *format, ...) PRINTF_LIKE(1, 2);
 enum exit_code say_usage(const char *command, const char *format, ...)
     PRINTF_LIKE(2, 3);
 
-/* What a command reports after its name in a build without libsodium. */
-#define SODIUM_MISSING_TEXT                                                    \
-    "this command requires a build with libsodium; on Linux, install the "     \
-    "manylinux_2_34 wheel (64-bit x86 or ARM, glibc 2.34 or later) or the "    \
-    "Debian packages (also 32-bit ARM); or build again with libsodium-dev, "   \
-    "libuv1-dev, libhttp-parser-dev, libwslay-dev, libmd-dev and zlib1g-dev"
-
 /* Makes say_usage() refer to the help of this action of its command. */
 void say_set_action(const char *action);
 

@@ -337,12 +337,10 @@ static int run_forwarder(char **arguments) {
     return forward_child_run(arguments);
 }
 
-#ifdef QRES_HAVE_CURL
 static int run_notification_sender(char **arguments) {
     ignore_service_signals();
     return remote_sender_run(arguments);
 }
-#endif
 
 /* The processes that a recorder starts to read its store. */
 static const struct {
@@ -360,10 +358,8 @@ static const struct {
     {RULE_PREVIEW_OPTION, 3, rule_preview_print},
     {PINS_OPTION, 1, pins_print},
     {STORAGE_OPTION, STORAGE_ARGUMENT_COUNT, storage_print},
-#ifdef QRES_HAVE_CURL
     {REMOTE_SENDER_OPTION, REMOTE_SENDER_ARGUMENT_COUNT,
      run_notification_sender},
-#endif
     {FIT_OPTION, 3, fit_child_run},
     {FORWARD_CHILD_OPTION, FORWARD_CHILD_ARGUMENT_COUNT, run_forwarder}};
 

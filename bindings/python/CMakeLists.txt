@@ -56,10 +56,22 @@ if(QRES_REUSE_BUILD)
   add_custom_target(command ALL VERBATIM COMMAND ${CMAKE_STRIP} -o ${command}
     ${strip_options} ${QRES_REUSE_BUILD}/qres${CMAKE_EXECUTABLE_SUFFIX})
 else()
+  # `pip install` must also work on a machine that was not prepared for the
+  # recorder. Where it was, another missing library is an error.
+  if(NOT DEFINED QRES_FILE_TOOLS_ONLY AND NOT WIN32)
+    find_path(SODIUM_INCLUDE_DIR sodium.h)
+    find_path(UV_INCLUDE_DIR uv.h)
+    find_path(WSLAY_INCLUDE_DIR wslay/wslay.h)
+    if(NOT (SODIUM_INCLUDE_DIR AND UV_INCLUDE_DIR AND WSLAY_INCLUDE_DIR))
+      message(WARNING "libsodium, libuv or wslay not found: the package gets "
+        "only the file tools. For qresd and swarms, install it again with "
+        "-Ccmake.define.QRES_FILE_TOOLS_ONLY=OFF, which names what is missing.")
+      set(QRES_FILE_TOOLS_ONLY ON)
+    endif()
+  endif()
   set(QRES_PROGRAMS ON)
   set(QRES_CHECKED OFF)
   set(QRES_JOIN_SOURCES ON)
-  set(INIH_LIBRARY "") # omits the simulator
   add_subdirectory(${tree} tree EXCLUDE_FROM_ALL)
   set(command $<TARGET_FILE:qres>)
   add_custom_target(command ALL DEPENDS qres qres_duckdb)
@@ -146,21 +158,18 @@ if(SKBUILD)
           DESTINATION ${SKBUILD_METADATA_DIR}/licenses)
 endif()
 
-# The recorder is included if it can be a member of a training swarm.
-if(TARGET qres_host_member AND TARGET qres_host_http)
-  get_target_property(http qres_host_http INTERFACE_COMPILE_DEFINITIONS)
-endif()
-if(NOT http MATCHES QRES_HAVE_HTTP)
-  message(STATUS "libsodium or the HTTP server not found: the wheel has no qresd")
-elseif(SKBUILD)
+if(SKBUILD AND TARGET qres_host_member) # the full build
   if(QRES_REUSE_BUILD)
     set(recorder ${PROJECT_BINARY_DIR}/qresd)
     add_custom_target(recorder ALL VERBATIM
       COMMAND ${CMAKE_STRIP} -o ${recorder} ${QRES_REUSE_BUILD}/qresd)
+    set(peers "${QRES_REUSE_BUILD}/qres-peers")
   else()
     set(recorder $<TARGET_FILE:qresd>)
+    set(peers $<TARGET_FILE:qres-peers>)
     add_dependencies(command qresd)
   endif()
+  install(PROGRAMS "${peers}" DESTINATION "${SKBUILD_SCRIPTS_DIR}")
   # It finds its files relative to itself, so they share one directory tree.
   install(PROGRAMS ${recorder} DESTINATION ${SKBUILD_DATA_DIR}/bin)
   install(DIRECTORY ${tree}/web/dist/

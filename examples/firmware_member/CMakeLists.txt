@@ -1,5 +1,5 @@
 # CMakeLists.txt: the host build of the member; tests/daemon runs it.
-if(NOT TARGET qres_host_fleet OR CMAKE_CROSSCOMPILING)
+if(CMAKE_CROSSCOMPILING)
   return()
 endif()
 foreach(source firmware_member.c ../../tests/daemon/device_crypto.c)

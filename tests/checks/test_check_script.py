@@ -24,7 +24,6 @@ project(small C)
 include(cmake/flags.cmake)
 enable_testing()
 include(cmake/test_groups.cmake)
-message(STATUS "libabsent not found: no feature")
 add_executable(warns warns.c)
 target_link_libraries(warns qres_flags)
 qres_test(warns GROUP main COMMAND warns)
@@ -124,7 +123,7 @@ def small_project():
 
 
 def warnings_fail_only_ci(project):
-    project.expect("./check", 0, "would fail CI", "libabsent not found", "1 passed")
+    project.expect("./check", 0, "would fail CI", "1 passed")
     project.expect("./check --require-all", 1, "the build failed")
 
 

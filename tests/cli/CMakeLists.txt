@@ -7,7 +7,7 @@ endif()
 
 # qres with decoders that err, beside qres: what compress makes of it.
 add_executable(qres_faulty faulty_coder.c fixed_modes.c $<TARGET_OBJECTS:qres>)
-target_link_libraries(qres_faulty PRIVATE ${host_libraries} libqres qres_peers
+target_link_libraries(qres_faulty PRIVATE ${host_libraries} libqres qres_peer_rows
                       qres_flags)
 set_target_properties(qres_faulty PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
@@ -27,7 +27,7 @@ string(REPLACE "ROW(QRES_CSV," "ROW(31, demo_format) ROW(QRES_CSV,"
 file(CONFIGURE OUTPUT demo_table.c CONTENT "@demo_table@" @ONLY)
 add_executable(qres_demo demo_format.c ${CMAKE_CURRENT_BINARY_DIR}/demo_table.c
                $<TARGET_OBJECTS:qres>)
-target_link_libraries(qres_demo PRIVATE ${host_libraries} libqres qres_peers
+target_link_libraries(qres_demo PRIVATE ${host_libraries} libqres qres_peer_rows
                       qres_flags)
 set_target_properties(qres_demo PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

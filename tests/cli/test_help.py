@@ -15,7 +15,6 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
-from unittest import SkipTest
 
 SAMPLES = Path(__file__).resolve().parents[2] / "samples"
 TIMEOUT_S = 600
@@ -26,11 +25,9 @@ RAW = bytes(0 if i % 4 else 20 + i * i // 64 % 13 + i // 200 % 60 for i in range
 SETUP = {
     **{f"qres {command}": "qres compress weather.csv"
        for command in ("decompress", "append", "merge", "info", "verify", "cat")},
-    "qres query": "if command -v qresd; then qresd --stdin oven <weather.csv; "
-                  "echo 'plugs,device=plug1 power=61' | qresd --stdin lines; "
-                  "else echo 'no qresd' >&2; exit 1; fi",
-    "qres forecast": "if command -v qresd; then qresd --stdin oven <weather.csv; "
-                     "else echo 'no qresd' >&2; exit 1; fi",
+    "qres query": "qresd --stdin oven <weather.csv; "
+                  "echo 'plugs,device=plug1 power=61' | qresd --stdin lines",
+    "qres forecast": "qresd --stdin oven <weather.csv",
     "qres backup": "mkdir -p data/archive",
     "qres check": "mkdir -p data/archive",
     "qres restore": "mkdir -p data/archive/oven; "
@@ -99,9 +96,6 @@ def shell(script: str, build: Path, work: Path) -> str:
     done = subprocess.run(["sh", "-ec", script], cwd=work, env=environment,
                           stdin=subprocess.DEVNULL, capture_output=True, text=True,
                           errors="replace", timeout=TIMEOUT_S, check=False)
-    missing = re.search(r"libsodium|libhttp-parser|no qresd", done.stderr)
-    if done.returncode != 0 and missing:
-        raise SkipTest(f"not in this build: {missing[0]}")
     assert done.returncode == 0, f"{script}: status {done.returncode}\n{done.stderr}"
     return done.stdout
 
@@ -196,8 +190,6 @@ def main() -> int:
         try:
             check_command(name, choices, build)
             print(f"ok {number} - {name}", flush=True)
-        except SkipTest as reason:
-            print(f"ok {number} - {name} # SKIP {reason}")
         except AssertionError as error:
             result = 1
             print(f"not ok {number} - {name}")

@@ -36,7 +36,7 @@ def run_target(folder: Path, name: str) -> None:
     (library,) = sodium.glob("lib/*/libsodium.a")
     command = [target.compiler, "-std=c11", *target.flags, "-ffunction-sections",
                "-D_POSIX_C_SOURCE=200809L", "-D_FILE_OFFSET_BITS=64",
-               "-DQRES_HAVE_SODIUM=1", "-DQRES_CHECKED", f"-I{TOP}/include",
+               "-DQRES_CHECKED", f"-I{TOP}/include",
                f"-I{sodium}/include", *(f"-I{TOP}/host/{room}" for room in ROOMS)]
     sources = [path for room in ROOMS for path in sorted((TOP / "host" / room).glob("*.c"))
                if not path.stem.endswith("_windows")]

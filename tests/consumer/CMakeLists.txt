@@ -21,8 +21,8 @@ set_tests_properties(consumer PROPERTIES FIXTURES_REQUIRED installed)
 qres_test(consumer.build GROUP packages COMMAND
   ${CMAKE_CURRENT_SOURCE_DIR}/test_build.sh ${CMAKE_COMMAND}
   ${PROJECT_BINARY_DIR})
-qres_test(long.optional_libraries LABELS long:symbols COMMAND
-  ${CMAKE_CURRENT_SOURCE_DIR}/test_optional_libraries.sh ${CMAKE_COMMAND})
+qres_test(consumer.shapes GROUP packages COMMAND "${Python3_EXECUTABLE}"
+  "${CMAKE_CURRENT_SOURCE_DIR}/test_shapes.py" "${CMAKE_COMMAND}")
 
 qres_test(consumer.location GROUP packages
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_location.sh sources)

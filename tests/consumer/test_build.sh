@@ -1,5 +1,5 @@
 #!/bin/sh
-# test_build.sh: the build on a bare machine, with a user's flags and folders,
+# test_build.sh: the build without test tools, with a user's flags and folders,
 # and as a part of another project.
 # Usage: test_build.sh CMAKE BUILD, a build with the libraries.
 # shellcheck disable=SC2317 # row calls the functions below
@@ -35,20 +35,12 @@ configure() {
         2>&1 || { cat "$folder.log" && false; }
 }
 
-# No library but that of C, no Python: says what it leaves out.
-bare() {
-    configure bare -DCMAKE_FIND_ROOT_PATH="$work" \
-        -DCMAKE_FIND_ROOT_PATH_MODE_LIBRARY=ONLY \
-        -DCMAKE_FIND_ROOT_PATH_MODE_INCLUDE=ONLY "$@" || return 1
-    for missing in zlib zstd xz lz4 brotli bzip2 libsodium inih cmocka; do
-        grep "^-- .*$missing not found: " "$work/bare.log" || return 1
-    done
-    "$cmake" --build "$work/bare" --target qres_room_base
-}
-
-without_python() {
-    bare -DCMAKE_DISABLE_FIND_PACKAGE_Python3=ON &&
-        grep "^-- python3 not found: " "$work/bare.log"
+# No cmocka and no Python: says which tests it leaves out.
+without_test_tools() {
+    configure bare -DCMOCKA_LIBRARY=OFF -DCMAKE_DISABLE_FIND_PACKAGE_Python3=ON &&
+        grep "^-- cmocka not found: " "$work/bare.log" &&
+        grep "^-- python3 not found: " "$work/bare.log" &&
+        "$cmake" --build "$work/bare" --target qres_room_base
 }
 
 # flags FOLDER: how the first file of core is compiled.
@@ -136,9 +128,8 @@ alone() {
         [ ! -e "$work/empty" ]
 }
 
-echo 1..13
-row "a compiler alone" without_python
-row "no library but that of C" bare
+echo 1..12
+row "no tools for the tests" without_test_tools
 row "a level of optimisation in CFLAGS" level_of_cflags
 row "CMAKE_C_FLAGS_RELEASE" flags_of_release
 row "optimised, unless said otherwise" optimised

@@ -61,8 +61,6 @@ def reports_usage_errors(work):
 
 
 def simulator_suggests_corrections(work):
-    if not (BUILD / "qres-sim").exists():
-        raise SkipTest("no qres-sim")
     for words, message in [
             ("rum", 'did you mean "run"?'),
             ("help replai", 'did you mean "replay"?'),
@@ -126,10 +124,7 @@ def completes_options_and_choices(work):
 def recorder(work, *words):
     """Yields a running qresd, and a function that waits for a pattern in its log."""
     def logged(pattern):
-        found = running.wait_for_log(f"(?s)libhttp-parser|{pattern}")
-        if "libhttp-parser" in running.log:
-            raise SkipTest("no HTTP server")
-        return found
+        return running.wait_for_log(f"(?s){pattern}")
 
     with Recorder(BUILD, work) as running:
         process = running.start(*words, stdin=subprocess.DEVNULL)
@@ -188,8 +183,7 @@ def check_http(work, host, number):
 
 def check_listen(work, host, shown):
     init = run(work, "qres", "swarm", "init", "s", "--nodes", 1)
-    if "libsodium" in init.stderr:
-        raise SkipTest("no libsodium")
+    assert init.returncode == 0, init.stderr
     port, = free_ports(1)
     join = next(work.glob("s/*.join"))
     with recorder(work, "--join", join, "--listen", f"{host}:{port}"):

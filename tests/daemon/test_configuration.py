@@ -12,7 +12,6 @@ import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -444,10 +443,7 @@ SWARM_CASES = (install_requires_a_member, install_for_a_member_of_release_03,
 
 
 def main():
-    with tempfile.TemporaryDirectory() as work:
-        init = run(work, "qres", "swarm", "init", "a", "--nodes", 1)
-    has_swarms = "libsodium" not in init.stderr
-    cases = CASES + (SWARM_CASES if has_swarms else ())
+    cases = CASES + SWARM_CASES
     return tap.run(cases, NAMES, fixture=tap.temporary_directory, parallel=4)
 
 

@@ -499,8 +499,6 @@ def choose(calls, number, stride, thinning):
 
 def sweep(pool, scenario, baseline, number, fault, thinning):
     """One case: a scenario with one kind of fault at each chosen call."""
-    if baseline is None:
-        raise tap.Skip("built without HTTP")
     calls, wrong = baseline.result()
     assert calls and not wrong, wrong
     pairs = choose(distinct_calls(calls), number, COUNT, thinning)
@@ -523,10 +521,7 @@ def main():
         for scenario, faults in SCENARIOS.items():
             if NAMES and scenario.__name__ not in NAMES:
                 continue
-            needs_http = scenario in (posts, line_protocol, table_checkpoints, recovery)
-            baseline = None
-            if not needs_http or b"/api/v1/streams" in program:
-                baseline = pool.submit(attempt, scenario, Fault("none", count=0), 0, 0)
+            baseline = pool.submit(attempt, scenario, Fault("none", count=0), 0, 0)
             share = thinning * (6 if scenario in SAMPLED else 1)
             for number, fault in enumerate(faults, scenario is dead_disk):
                 case = partial(sweep, pool, scenario, baseline, number, fault, share)

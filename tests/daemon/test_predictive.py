@@ -36,7 +36,6 @@ from predictive_peers import (
 
 BOUNDS = {"n": 0, "p": 0.2, "t": 0.1}
 MODEL = ("--view", "f64", "--bound", "0,0.2,0.1", "--heartbeat", "32")
-HAS_HTTP = "QRES_NO_HTTP" not in os.environ
 
 
 def write_table(node, name, rows):
@@ -141,7 +140,7 @@ def named_devices_share_a_port(node):
     hall, roof = weather(node), weather(node, name="b.csv", first=900)
     (node.folder / "links").mkdir()
     port = free_ports(1)[0]
-    recorder = Receiver(node, "links", *(("--http", str(port)) if HAS_HTTP else ()))
+    recorder = Receiver(node, "links", "--http", str(port))
     exact = ("--view", "f32", "--wait", "3")
     with (Sender(recorder, "a.csv", "links/a.link", *MODEL, "--pace", "1", loss=0.1,
                  name="hall"),
@@ -150,17 +149,17 @@ def named_devices_share_a_port(node):
         recorder.wait_for_rows(400)
     check_rows(recorder.rows("hall"), hall, BOUNDS)
     check_rows(recorder.rows("a=b,c"), roof, dict.fromkeys(BOUNDS, 0))
-    if HAS_HTTP:
-        def get(path):
-            with urllib.request.urlopen(f"http://127.0.0.1:{port}{path}") as answer:
-                return answer.read().decode()
 
-        text = get("/api/v1/streams/x/samples?form=jsonl&where=device%3Dhall")
-        assert [json.loads(line) for line in text.splitlines()] == recorder.rows("hall")
-        for labels in ('"hall",status="confirmed"} 200', '"hall",status="lost"} 0',
-                       '"a=b,c",status="exact"} 200'):
-            assert (f'qres_predictive_rows_total{{stream="x",device={labels}\n'
-                    in get("/metrics"))
+    def get(path):
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}{path}") as answer:
+            return answer.read().decode()
+
+    text = get("/api/v1/streams/x/samples?form=jsonl&where=device%3Dhall")
+    assert [json.loads(line) for line in text.splitlines()] == recorder.rows("hall")
+    for labels in ('"hall",status="confirmed"} 200', '"hall",status="lost"} 0',
+                   '"a=b,c",status="exact"} 200'):
+        assert (f'qres_predictive_rows_total{{stream="x",device={labels}\n'
+                in get("/metrics"))
     recorder.stop()
 
 

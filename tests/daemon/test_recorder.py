@@ -720,11 +720,9 @@ def knows_what_it_said_when_power_fails(node: Node) -> None:
     other = Node(str(node.folder / "other"))
     other.folder.mkdir()
     places = [f"127.0.0.1:{port}" for port in free_ports(2)]
-    if subprocess.run([BUILD / "qres", "swarm", "init", "two", "--nodes", "2",
-                       "--round", "1", "--contacts", ",".join(places)],
-                      cwd=node.folder, check=False,
-                      stdout=subprocess.DEVNULL).returncode != 0:
-        return  # without libsodium
+    subprocess.run([BUILD / "qres", "swarm", "init", "two", "--nodes", "2",
+                    "--round", "1", "--contacts", ",".join(places)],
+                   cwd=node.folder, check=True, stdout=subprocess.DEVNULL)
 
     def start(own: Node, number: int, preload: str = "") -> subprocess.Popen[str]:
         process = own.start(

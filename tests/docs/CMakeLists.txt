@@ -9,12 +9,10 @@ qres_test(docs.shown GROUP docs
           ${PROJECT_BINARY_DIR})
 qres_test(docs.site GROUP docs
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_site.py)
-if(TARGET qresd AND TARGET qres-sim)
-  qres_test(docs.reference GROUP docs
-    COMMAND ${Python3_EXECUTABLE}
-            ${PROJECT_SOURCE_DIR}/tools/reference/make_reference.py
-            ${PROJECT_BINARY_DIR} --check)
-endif()
+qres_test(docs.reference GROUP docs
+  COMMAND ${Python3_EXECUTABLE}
+          ${PROJECT_SOURCE_DIR}/tools/reference/make_reference.py
+          ${PROJECT_BINARY_DIR} --check)
 qres_test(long.paper LABELS long:paper
   COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/docs/paper/build_paper.py
           ${PROJECT_BINARY_DIR}/paper.pdf)

@@ -15,16 +15,11 @@ if(Python3_FOUND)
             tests/packages/uplink_managers.txt ${library_test} --managers)
 endif()
 
-if(NOT TARGET qresd)
-  return()
-endif()
 qres_test(packages.install GROUP packages COMMAND
   ${CMAKE_CURRENT_SOURCE_DIR}/test_packages.sh ${PROJECT_BINARY_DIR})
-if(http_server AND sodium AND Python3_FOUND)
+if(Python3_FOUND)
   qres_test(packages.monitoring GROUP packages COMMAND ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/test_monitoring.py ${PROJECT_BINARY_DIR})
-endif()
-if(http_server AND curl AND mosquitto AND openssl AND Python3_FOUND)
   set(container_test ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/test_container.py)
   qres_test(packages.container GROUP packages

@@ -5,6 +5,7 @@ list of libSystem. Nothing that is built here is run.
 """
 
 import re
+import shutil
 import struct
 import sys
 from functools import partial
@@ -18,10 +19,13 @@ from zig_toolchain import make_toolchain  # noqa: E402
 MACH_O_MAGIC = 0xFEEDFACF
 CPU_TYPES = {"aarch64": 0x0100000C, "x86_64": 0x01000007}
 TOOLS = ("llvm-ar-14", "llvm-nm-14", "llvm-objdump-14")
+INCLUDE = Path("/usr/include")
 # The headers of these libraries are the same on Linux and macOS.
-OPTIONAL = {"sodium": "sodium.h sodium", "uv": "uv.h uv",
-            "inih": "ini.h", "http_parser": "http_parser.h", "wslay": "wslay",
-            "md": "sha1.h", "mosquitto": "mosquitto.h mqtt_protocol.h"}
+LIBRARIES = ("brotlicommon brotlidec brotlienc bz2 http_parser inih lz4 lzma md "
+             "pcre2-8 sodium uv wslay zstd")
+HEADERS = ("brotli bzlib.h curl http_parser.h ini.h lz4.h lz4hc.h lzma lzma.h "
+           "mosquitto.h mqtt_protocol.h openssl pcre2.h sha1.h sodium sodium.h uv uv.h "
+           "wslay zstd.h zstd_errors.h")
 
 
 def check_binary(path, cpu):
@@ -47,7 +51,7 @@ def build_for_macos(work, cpu, **variables):
 
 
 def links_and_installs(cpu, work):
-    build_for_macos(work, cpu)
+    build_for_macos(work, cpu, QRES_FILE_TOOLS_ONLY="ON")
     prefix = work / "prefix"
     run("cmake", "--install", work, "--prefix", prefix)
     for name in "bin/qres", "lib/libqres.dylib", "lib/libqres-files.dylib":
@@ -56,22 +60,24 @@ def links_and_installs(cpu, work):
     assert "path @loader_path " in commands and "@rpath/libqres." in commands, commands
 
 
-def compiles_with_optional_libraries(work):
+def compiles_everything(work):
     """The libraries are empty archives, so their symbols remain unresolved."""
     root = work / "root/usr"
     (root / "include").mkdir(parents=True)
     (root / "lib").mkdir()
-    for library, headers in OPTIONAL.items():
+    for library in LIBRARIES.split():
         run("llvm-ar-14", "rc", root / f"lib/lib{library}.a")
-        for header in headers.split():
-            (root / "include" / header).symlink_to(Path("/usr/include", header))
+    for name in HEADERS.split():  # curl and a part of OpenSSL are per architecture
+        for path in (*INCLUDE.glob(name), *INCLUDE.glob(f"x86_64-linux-gnu/{name}")):
+            copy = partial(shutil.copytree, dirs_exist_ok=True)
+            (copy if path.is_dir() else shutil.copy)(path, root / "include" / name)
     flags = "-Wl,-undefined,dynamic_lookup"
     build_for_macos(work, "aarch64", **{f"CMAKE_{kind}_LINKER_FLAGS": flags
                                         for kind in ("EXE", "SHARED", "MODULE")})
-    for name in "qres", "qresd", "qres-sim":
+    for name in "qres", "qresd", "qres-peers", "qres-sim":
         check_binary(work / name, "aarch64")
 
 
-CASES = {"optional-libraries": compiles_with_optional_libraries,
+CASES = {"everything": compiles_everything,
          **{f"cmake-{cpu}": partial(links_and_installs, cpu) for cpu in CPU_TYPES}}
 sys.exit(run_cases(CASES, TOOLS))

@@ -41,7 +41,7 @@ def install_and_use(work, *source, **options):
 
 
 def check_handover(work, own):
-    """A qres without libsodium does not hide the commands of a complete one."""
+    """A qres with only the file tools does not hide the commands of a complete one."""
     def qres(path, *words):
         done = subprocess.run(["qres", *words], env={"PATH": path}, cwd=work,
                               capture_output=True, text=True, check=False)
@@ -71,8 +71,9 @@ def build_sdist(work):
 
 
 def sdist(work):
-    python = install_and_use(work, build_sdist(work),
-                             env=dict(UNOPTIMISED, CMAKE_ARGS="-DSODIUM_LIBRARY=OFF"))
+    """As on a machine without the recorder's libraries."""
+    environment = dict(UNOPTIMISED, CMAKE_ARGS="-DSODIUM_INCLUDE_DIR=OFF")
+    python = install_and_use(work, build_sdist(work), env=environment)
     check_handover(work, python.parent)
     assert not python.with_name("qresd").exists()
 

@@ -11,6 +11,9 @@ from datetime import datetime, timezone
 
 from cross_builds import ROOT, build_tree, run, run_cases
 
+sys.path.insert(0, str(ROOT / "tests/support"))
+from debian_packages import unpack  # noqa: E402
+
 TARGET = "arm-linux-gnueabihf"
 LATE_S = int(datetime(2044, 3, 1, tzinfo=timezone.utc).timestamp())
 CLOCK = f"{int(time.time())},{LATE_S + 300 * 86400},1"  # after the last row
@@ -25,13 +28,23 @@ def check_imports(*paths):
     assert not narrow and "__fstat64_time64" in imports, narrow
 
 
+def build_file_tools(work, source, **variables):
+    """Returns the directory of zlib."""
+    usr = unpack(work / "root", ["zlib1g", "zlib1g-dev"], architecture="armhf")
+    library, = work.glob(f"root/**/{TARGET}/libz.so.1")
+    build_tree(work, source, CMAKE_SYSTEM_NAME="Linux", QRES_FILE_TOOLS_ONLY="ON",
+               CMAKE_C_COMPILER=f"{TARGET}-gcc", ZLIB_INCLUDE_DIR=usr / "include",
+               ZLIB_LIBRARY=library, **variables)
+    return library.parent
+
+
 def command(work):
     def qres(*words):
-        return run("qemu-arm-static", "-L", f"/usr/{TARGET}", work / "qres", *words,
+        return run("qemu-arm-static", "-L", f"/usr/{TARGET}", "-E",
+                   f"LD_LIBRARY_PATH={zlib}", work / "qres", *words,
                    cwd=work, env=dict(os.environ, QRES_CLOCK=CLOCK))
 
-    build_tree(work, CMAKE_SYSTEM_NAME="Linux", CMAKE_SYSTEM_PROCESSOR="arm",
-               CMAKE_C_COMPILER=f"{TARGET}-gcc")
+    zlib = build_file_tools(work, ROOT, CMAKE_SYSTEM_PROCESSOR="arm")
     text = (ROOT / "samples/stations.csv").read_text().replace("\n2016-", "\n2044-")
     (work / "late.csv").write_text(text)
     os.utime(work / "late.csv", (LATE_S, LATE_S))
@@ -41,12 +54,11 @@ def command(work):
     assert (work / "restored.csv").stat().st_mtime == LATE_S
     forecast = qres("forecast", "late.qres", "--hours", 1, "--json")
     assert '"time": "2044-07-01T00:00:00"' in forecast, forecast
-    check_imports(work / "qres", *work.glob("**/*.so"))
+    check_imports(work / "qres", *work.glob("*.so"), *work.glob("core/*.so"))
 
 
 def python(work):
-    build_tree(work, ROOT / "bindings/python", CMAKE_SYSTEM_NAME="Linux",
-               CMAKE_C_COMPILER=f"{TARGET}-gcc", Python_EXECUTABLE=sys.executable)
+    build_file_tools(work, ROOT / "bindings/python", Python_EXECUTABLE=sys.executable)
     check_imports(work / "_native.abi3.so")
 
 

@@ -112,30 +112,25 @@ foreach(row "masking masked_lies" "proof changed_proofs")
   string(REPLACE " " ";" row ${row})
   list(GET row 0 room)
   list(GET row 1 name)
-  if(TARGET qres_host_${room})
-    add_executable(${name} drawn_inputs.c ../fuzz/fuzz_${room}.c)
-    target_compile_definitions(${name} PRIVATE QRES_CHECKED)
-    target_include_directories(${name} PRIVATE ../fuzz ../unit)
-    target_link_libraries(${name} PRIVATE qres_host_${room} qres_flags)
-    qres_test(property.${name} GROUP extended COMMAND ${name} ${changes})
-    qres_sized_test(${name} ${name} 30000 1000000 ${name} {size})
-  endif()
+  add_executable(${name} drawn_inputs.c ../fuzz/fuzz_${room}.c)
+  target_compile_definitions(${name} PRIVATE QRES_CHECKED)
+  target_include_directories(${name} PRIVATE ../fuzz ../unit)
+  target_link_libraries(${name} PRIVATE qres_host_${room} qres_flags)
+  qres_test(property.${name} GROUP extended COMMAND ${name} ${changes})
+  qres_sized_test(${name} ${name} 30000 1000000 ${name} {size})
 endforeach()
 
 # Every step within its bound can be proved.
-if(TARGET qres_host_proof)
-  add_executable(honest_proofs honest_proofs.c)
-  target_link_libraries(honest_proofs PRIVATE qres_host_proof qres_flags)
-  qres_test(property.honest_proofs GROUP extended COMMAND honest_proofs 16)
-  qres_sized_test(honest_proofs honest_proofs 160 10000 honest_proofs {size})
-endif()
+add_executable(honest_proofs honest_proofs.c)
+target_link_libraries(honest_proofs PRIVATE qres_host_proof qres_flags)
+qres_test(property.honest_proofs GROUP extended COMMAND honest_proofs 16)
+qres_sized_test(honest_proofs honest_proofs 160 10000 honest_proofs {size})
 
 # What a proof hides decides nothing.
 find_path(VALGRIND_INCLUDE_DIR valgrind/memcheck.h)
 find_program(VALGRIND valgrind)
 mark_as_advanced(VALGRIND_INCLUDE_DIR VALGRIND)
-if(TARGET qres_host_proof AND VALGRIND_INCLUDE_DIR AND VALGRIND
-   AND NOT QRES_SANITIZE)
+if(VALGRIND_INCLUDE_DIR AND VALGRIND AND NOT QRES_SANITIZE)
   # A suppression names a function that is inlined.
   target_compile_options(qres_host_proof PRIVATE $<$<CONFIG:Release>:-g1>)
   add_executable(secret_branches secret_branches.c)
@@ -153,8 +148,7 @@ if(TARGET qres_host_proof AND VALGRIND_INCLUDE_DIR AND VALGRIND
 endif()
 
 # Nor does what a member of a masked round keeps to itself.
-if(TARGET qres_host_masking AND VALGRIND_INCLUDE_DIR AND VALGRIND
-   AND NOT QRES_SANITIZE)
+if(VALGRIND_INCLUDE_DIR AND VALGRIND AND NOT QRES_SANITIZE)
   add_executable(masked_secrets masked_secrets.c)
   target_compile_definitions(masked_secrets PRIVATE QRES_CHECKED)
   target_include_directories(masked_secrets PRIVATE ../unit ../support)
@@ -191,7 +185,7 @@ add_executable(peak peak.c)
 target_compile_definitions(peak PRIVATE _POSIX_C_SOURCE=200809L)
 target_link_libraries(peak PRIVATE qres_flags)
 # Verifiers of norm proofs that lack a rule.
-if(TARGET qres_host_proof AND CMOCKA_LIBRARY AND NOT slow_build)
+if(CMOCKA_LIBRARY AND NOT slow_build)
   set(proof_faults ${Python3_EXECUTABLE}
       ${CMAKE_CURRENT_SOURCE_DIR}/test_proof_faults.py ${CMAKE_C_COMPILER}
       $<TARGET_FILE:libqres> ${SODIUM_LIBRARY} ${CMOCKA_LIBRARY})
@@ -247,10 +241,8 @@ target_link_libraries(table_client PRIVATE qres_host_library qres_flags)
 set(same_table ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/same_table.py
     $<TARGET_FILE:qres> $<TARGET_FILE:table_client>)
 qres_test(property.same_table GROUP extended COMMAND ${same_table})
-if(TARGET qresd)
-  qres_test(property.same_table.recorder GROUP extended
-    COMMAND ${same_table} $<TARGET_FILE:qresd>)
-endif()
+qres_test(property.same_table.recorder GROUP extended
+  COMMAND ${same_table} $<TARGET_FILE:qresd>)
 qres_test(property.array_layouts GROUP main
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/array_layouts.py
           $<TARGET_FILE:qres>)

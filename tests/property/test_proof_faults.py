@@ -183,7 +183,7 @@ class Build:
         made = self.folder / f"{name}.o"
         subprocess.run(
             [self.compiler, "-std=c11", "-O1", "-w", "-c", str(source), "-o",
-             str(made), "-DQRES_SLOW_BUILD", "-DQRES_HAVE_SODIUM=1",
+             str(made), "-DQRES_SLOW_BUILD",
              "-DQRES_CHECKED", "-D_POSIX_C_SOURCE=200809L", "-Iinclude",
              "-Itests/support", "-Itests/unit", "-Ihost/swarm/crypto", "-Ihost/swarm/proof",
              "-Ihost/swarm/masking", "-Ihost/swarm/privacy", "-Ihost/base/io",

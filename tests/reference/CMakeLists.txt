@@ -40,13 +40,9 @@ if(TARGET qres AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
             tests/reference/formatter_engines.txt
             tests/reference/reference_formatter.py $<TARGET_FILE:qres>
             quickjs duk node)
-  set(recorder)
-  if(TARGET qresd)
-    set(recorder $<TARGET_FILE:qresd>)
-  endif()
   qres_test(reference.series GROUP extended
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_series.py
-            $<TARGET_FILE:qres> ${recorder})
+            $<TARGET_FILE:qres> $<TARGET_FILE:qresd>)
 endif()
 
 # These link the library without the flags of the build.

@@ -1,6 +1,6 @@
 # CMakeLists.txt: the world with a tiny program in it, and the checks of runs.
 if(NOT TARGET qres_simulator OR NOT CMOCKA_LIBRARY)
-  message(STATUS "no inih or no cmocka: no tests of the simulator")
+  message(STATUS "no cmocka: no tests of the simulator")
   return()
 endif()
 
@@ -22,51 +22,49 @@ sim_test(deeds)
 sim_test(packing)
 sim_test(signatures)
 
-if(TARGET qres_host_masking) # as for sim/committee
-  file(GLOB trial_sources CONFIGURE_DEPENDS trial/*.c)
-  add_library(fault_trial STATIC ${trial_sources})
-  target_compile_definitions(fault_trial PRIVATE
-    $<$<BOOL:${QRES_CHECKED}>:QRES_CHECKED>)
-  target_link_libraries(fault_trial PUBLIC qres_simulator PRIVATE qres_flags)
+file(GLOB trial_sources CONFIGURE_DEPENDS trial/*.c)
+add_library(fault_trial STATIC ${trial_sources})
+target_compile_definitions(fault_trial PRIVATE
+  $<$<BOOL:${QRES_CHECKED}>:QRES_CHECKED>)
+target_link_libraries(fault_trial PUBLIC qres_simulator PRIVATE qres_flags)
 
-  add_executable(committee_trials committee_trials.c)
-  target_link_libraries(committee_trials PRIVATE fault_trial qres_flags)
-  qres_test(sim.committee_trials GROUP main COMMAND committee_trials 0 45)
-  qres_test(long.committee_trials LABELS long:training
-    COMMAND committee_trials 0 1000)
-  sim_test(committee_recovery)
-  target_link_libraries(test_committee_recovery PRIVATE fault_trial)
+add_executable(committee_trials committee_trials.c)
+target_link_libraries(committee_trials PRIVATE fault_trial qres_flags)
+qres_test(sim.committee_trials GROUP main COMMAND committee_trials 0 45)
+qres_test(long.committee_trials LABELS long:training
+  COMMAND committee_trials 0 1000)
+sim_test(committee_recovery)
+target_link_libraries(test_committee_recovery PRIVATE fault_trial)
 
-  add_executable(masked_trials masked_trials.c)
-  target_link_libraries(masked_trials PRIVATE fault_trial qres_flags)
-  qres_test(sim.masked_trials GROUP main COMMAND masked_trials 0 45)
-  qres_test(long.masked_trials LABELS long:training
-    COMMAND masked_trials 0 3000)
+add_executable(masked_trials masked_trials.c)
+target_link_libraries(masked_trials PRIVATE fault_trial qres_flags)
+qres_test(sim.masked_trials GROUP main COMMAND masked_trials 0 45)
+qres_test(long.masked_trials LABELS long:training
+  COMMAND masked_trials 0 3000)
 
-  # Each mutant links a copy of the rules of spec/masked_groups.md 5 without
-  # one of them. Its object takes the place of the library's.
-  set(rules ${PROJECT_SOURCE_DIR}/core/swarm/committee_masks.c)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${rules})
-  function(masked_mutant name condition replacement)
-    file(READ ${rules} text)
-    string(REPLACE "${condition}" "${replacement}" text "${text}")
-    file(CONFIGURE OUTPUT without_${name}.c CONTENT "${text}" @ONLY)
-    add_executable(masked_without_${name} masked_trials.c
-      ${CMAKE_CURRENT_BINARY_DIR}/without_${name}.c)
-    target_include_directories(masked_without_${name} PRIVATE
-      ${PROJECT_SOURCE_DIR}/core/swarm)
-    target_link_libraries(masked_without_${name} PRIVATE fault_trial)
-    qres_test(sim.masked_without_${name} GROUP slow
-      COMMAND masked_without_${name} 0 300)
-    set_tests_properties(sim.masked_without_${name} PROPERTIES
-      PASS_REGULAR_EXPRESSION "a view reveals another member")
-  endfunction()
-  if(NOT QRES_JOIN_SOURCES)
-    masked_mutant(one_set "if (mark <= " "if (0 && mark <= ")
-    masked_mutant(one_model "return height != 0 &&" "return 0 &&")
-    masked_mutant(no_zeros "if (has_zero_change(" "if (0 && has_zero_change(")
-    masked_mutant(one_weight "(masks->record) == 0 ?" "(masks->record) || 1 ?")
-  endif()
+# Each mutant links a copy of the rules of spec/masked_groups.md 5 without
+# one of them. Its object takes the place of the library's.
+set(rules ${PROJECT_SOURCE_DIR}/core/swarm/committee_masks.c)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${rules})
+function(masked_mutant name condition replacement)
+  file(READ ${rules} text)
+  string(REPLACE "${condition}" "${replacement}" text "${text}")
+  file(CONFIGURE OUTPUT without_${name}.c CONTENT "${text}" @ONLY)
+  add_executable(masked_without_${name} masked_trials.c
+    ${CMAKE_CURRENT_BINARY_DIR}/without_${name}.c)
+  target_include_directories(masked_without_${name} PRIVATE
+    ${PROJECT_SOURCE_DIR}/core/swarm)
+  target_link_libraries(masked_without_${name} PRIVATE fault_trial)
+  qres_test(sim.masked_without_${name} GROUP slow
+    COMMAND masked_without_${name} 0 300)
+  set_tests_properties(sim.masked_without_${name} PROPERTIES
+    PASS_REGULAR_EXPRESSION "a view reveals another member")
+endfunction()
+if(NOT QRES_JOIN_SOURCES)
+  masked_mutant(one_set "if (mark <= " "if (0 && mark <= ")
+  masked_mutant(one_model "return height != 0 &&" "return 0 &&")
+  masked_mutant(no_zeros "if (has_zero_change(" "if (0 && has_zero_change(")
+  masked_mutant(one_weight "(masks->record) == 0 ?" "(masks->record) || 1 ?")
 endif()
 
 find_package(Python3 COMPONENTS Interpreter)
@@ -90,7 +88,7 @@ if(Python3_FOUND AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
     tests/sim/test_board.py $<TARGET_FILE:board_member>)
 endif()
 
-if(TARGET qres-sim AND NOT CMAKE_CROSSCOMPILING)
+if(NOT CMAKE_CROSSCOMPILING)
   qres_test(sim.short_runs GROUP extended COMMAND
     ${CMAKE_CURRENT_SOURCE_DIR}/short_runs.sh $<TARGET_FILE:qres-sim> small)
   qres_test(long.short_runs LABELS long:short-runs COMMAND

@@ -203,18 +203,16 @@ check neighbours-unheard 1 run neighbours --only honest --set swarm.gossips=no
 check season 0 run season --nodes 30
 check season-unshared 1 run season --nodes 30 --only together \
     --set swarm.gossips=no
-if "$sim" list --quiet | grep -qx ghost; then # it needs libsodium
-    check proved-steps 0 prove --nodes 5 --time '3 rounds' --seed 4
-    check prove-alone 2 prove --nodes 1
-    check masked 0 run ghost --only liars --nodes 18 --time '12 rounds'
-    check masked-proofs 0 run ghost --only calm --nodes 5 --time '1 rounds' \
-        --set swarm.signatures=ed25519
-    check masked-audits 0 run ghost --only audited --nodes 18 --time "5 rounds"
-    check masked-bytes 1 run ghost --only calm --nodes 9 --time '1 rounds' \
-        --set check.bytes_day=2000
-fi
+check proved-steps 0 prove --nodes 5 --time '3 rounds' --seed 4
+check prove-alone 2 prove --nodes 1
+check masked 0 run ghost --only liars --nodes 18 --time '12 rounds'
+check masked-proofs 0 run ghost --only calm --nodes 5 --time '1 rounds' \
+    --set swarm.signatures=ed25519
+check masked-audits 0 run ghost --only audited --nodes 18 --time "5 rounds"
+check masked-bytes 1 run ghost --only calm --nodes 9 --time '1 rounds' \
+    --set check.bytes_day=2000
 # shellcheck disable=SC2086
-if "$sim" list --quiet | grep -qx committee; then # it needs libsodium
+{
     check committee 0 run committee --only nodes-16 --time '4 rounds' \
         --set swarm.signatures=ed25519 --json c.json --html c.html
     check committee-replay 0 replay c.json --threads 2
@@ -244,7 +242,7 @@ if "$sim" list --quiet | grep -qx committee; then # it needs libsodium
     check committee-members 2 run committee --nodes 257
     check committee-gossip-key 2 run committee --set swarm.learns=yes
     check committee-key-alone 2 run agree --set check.certified=50%
-fi
+}
 # Each with what newcomers save, where there is time for it.
 for attack in $("$sim" attack list | cut -d' ' -f1); do
     if [ "$size" = small ]; then

@@ -7,8 +7,6 @@
 
 #include "made_swarm.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include "swarm_crypto.h"
 
 #include <stdio.h>
@@ -166,8 +164,6 @@ static void real_keys_sign_slots(void **state) {
     node_keys_forget(&keys);
 }
 
-#endif
-
 /* Without the world's secret a signature does not fit. */
 static void models_are_not_forged(void **state) {
     struct modelled_signer world = {{1}, {2}};
@@ -194,11 +190,9 @@ int main(void) {
     static struct rows rows;
 
     ROWS_TEST(&rows, models_are_not_forged);
-#ifdef QRES_HAVE_SODIUM
     ROWS_TEST(&rows, keys_come_back);
     ROWS_TEST(&rows, keys_faults_are_named);
     ROWS_TEST(&rows, real_keys_sign_slots);
     add_vectors(&rows);
-#endif
     return rows_run("crypto", &rows);
 }

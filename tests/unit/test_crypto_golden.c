@@ -2,8 +2,7 @@
  * test_crypto_golden.c: swarms as the reference wrote and signed them.
  *
  * Tests: rooms trust and swarm. Spec: spec/protocol.md 1 to 6; the vectors
- * are written by spec/reference/swarm.py. Without libsodium signatures count
- * as good, and slots that fail by theirs alone are left out.
+ * are written by spec/reference/swarm.py.
  */
 #include "rows.h"
 
@@ -14,9 +13,7 @@
 
 #include "qres/window.h"
 
-#ifdef QRES_HAVE_SODIUM
 #include "swarm_crypto.h"
-#endif
 
 enum { LINE_MAX = 4096, MEMBERS_MAX = 20, SLOTS_MAX = 300, SALT = 7 };
 
@@ -44,26 +41,10 @@ static size_t read_hex(const char *hex, uint8_t *out, size_t max) {
     return size;
 }
 
-#ifndef QRES_HAVE_SODIUM
-static int accept(void *context, const uint8_t *key, const uint8_t *message,
-                  size_t size, const uint8_t *signature) {
-    (void)context;
-    (void)key;
-    (void)message;
-    (void)size;
-    (void)signature;
-    return 1;
-}
-#endif
-
 static void open_signer(void) {
-#ifdef QRES_HAVE_SODIUM
     static struct node_keys keys;
 
     signer = node_keys_signer(&keys);
-#else
-    signer.verify = accept;
-#endif
 }
 
 static void take_policy(void) {
@@ -119,11 +100,6 @@ static void take_slot(void) {
                             "slot %" SCNu64 " %23s %4095s %" SCNu64 " %32s",
                             &round, result, text, &ticket, id),
                      5);
-#ifndef QRES_HAVE_SODIUM
-    if (strcmp(result, "QRES_E_CHECKSUM") == 0) {
-        return;
-    }
-#endif
     assert_string_equal(
         qres_result_name(judge(
             slot, round, read_hex(text, bytes[slot_count], sizeof bytes[0]))),

@@ -5,8 +5,6 @@
  */
 #include "rows.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include "swarm_crypto.h"
 
 #include <string.h>
@@ -119,12 +117,9 @@ static void inverses_multiply_to_one(void **state) {
     }
 }
 
-#endif
-
 int main(void) {
     static struct rows rows;
 
-#ifdef QRES_HAVE_SODIUM
     if (ristretto_start() != QRES_OK) {
         return 1;
     }
@@ -133,8 +128,5 @@ int main(void) {
     ROWS_TEST(&rows, scalars_end_below_the_order);
     ROWS_TEST(&rows, sums_agree);
     ROWS_TEST(&rows, inverses_multiply_to_one);
-#else
-    return 77;
-#endif
     return rows_run("ristretto", &rows);
 }

@@ -6,8 +6,6 @@
  */
 #include "rows.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include "swarm_crypto.h"
 
 #include <sodium.h>
@@ -154,15 +152,11 @@ static void decodes_what_libsodium_does(void **state) {
     assert_true(good > 1000 / THINNED);
 }
 
-#endif
-
 int main(void) {
     static struct rows rows;
 
-#ifdef QRES_HAVE_SODIUM
     ROWS_TABLE(&rows, sums_are_those_of_libsodium, sizes);
     ROWS_TEST(&rows, no_points_are_the_identity);
     ROWS_TEST(&rows, decodes_what_libsodium_does);
-#endif
     return rows_run("crypto_sum", &rows);
 }

@@ -5,8 +5,6 @@
  */
 #include "rows.h"
 
-#ifdef QRES_HAVE_UV
-
 #include "base_os.h"
 #include "contact_list.h"
 #include "link_udp.h"
@@ -228,11 +226,3 @@ int main(void) {
     ROWS_TABLE(&rows, addresses_are_read, texts);
     return rows_run("udp", &rows);
 }
-
-#else
-
-int main(void) {
-    return 77;
-}
-
-#endif

@@ -29,7 +29,7 @@ if(HEADLESS_SHELL)
   list(APPEND environment QRES_HEADLESS_SHELL=${HEADLESS_SHELL})
 endif()
 find_package(Python3 COMPONENTS Interpreter)
-if(TARGET qresd AND http_server AND Python3_FOUND)
+if(Python3_FOUND)
   qres_test(long.addon_panel LABELS long:packages COMMAND ${with_node}
     ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/tests/packages/test_container.py
     ${PROJECT_BINARY_DIR} panel_in_a_browser)

@@ -34,33 +34,27 @@ int bench_code(const struct sample_set *set, const struct bench_coder *coder,
 int bench_code_series(struct sample_set *set, const struct bench_coder *coder,
                       struct fault *fault);
 
-/*
- * The best of up to five runs, which end after `budget` seconds: the same for
- * this codec and all others. There are `least` runs in any case: where the
- * first is short it finds cold memory.
- */
-#define BENCH_BUDGET       0.3
-#define BENCH_DECODE_LEAST 2
-int bench_time(int (*once)(void *context), void *context, int least,
-               double budget, double *seconds);
-
 /* ---- peers -------------------------------------------------------------- */
 
 struct peer {
     const char *name;
     const char *label; /* with its setting */
-    size_t (*bound)(size_t size);
-    /* Both return the bytes written, 0 on failure. */
-    size_t (*encode)(const uint8_t *in, size_t size, uint8_t *out, size_t room);
-    size_t (*decode)(const uint8_t *in, size_t size, uint8_t *out, size_t room);
 };
-extern const struct peer peer_table[];
-extern const size_t peer_count;
-/* NULL: not known, or not built in. */
+
+#ifndef QRES_FILE_TOOLS_ONLY
+/* Looks for the program qres-peers, which runs them. Call this first. */
+void peers_locate(const struct options *options);
+/* NULL if the name is unknown, or if that program is missing. */
 const struct peer *peer_find(const char *name, size_t size);
 /* Each column of the set on its own, summed. */
 int peer_code(const struct peer *peer, const struct sample_set *set,
               struct figures *figures, struct fault *fault);
+#else /* they have no such program */
+#define peers_locate(options) ((void)0)
+#define peer_find(name, size) ((void)(name), (const struct peer *)NULL)
+#define peer_code(peer, set, figures, fault)                                   \
+    ((void)(set), (void)(fault), QRES_E_FOUND)
+#endif
 
 /* ---- the public sets ---------------------------------------------------- */
 

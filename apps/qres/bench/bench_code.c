@@ -6,14 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base_platform.h"
 #include "bench.h"
 #include "compress_job.h"
 #include "file_reader.h"
+#include "program_benchmark.h"
 #include "unpacker.h"
-
-#define RUNS_MAX    5
-#define CLOCK_LEAST 1e-4 /* s, as a look at the clock takes up to 1e-6 */
 
 const struct bench_level bench_levels[] = {
     {QRES_LEVEL_FAST, "qres level 0", "qres fast"},
@@ -23,32 +20,6 @@ const struct bench_level bench_levels[] = {
     {QRES_LEVEL_QUICK, "qres level 4", "qres quick"},
 };
 const size_t bench_level_count = sizeof bench_levels / sizeof bench_levels[0];
-
-int bench_time(int (*once)(void *context), void *context, int least,
-               double budget, double *seconds) {
-    double begin = platform_benchmark_seconds();
-    unsigned times = 1; /* between two looks at the clock */
-    int result = QRES_OK;
-
-    *seconds = 0;
-    for (int i = 0;
-         result == QRES_OK && i < RUNS_MAX &&
-         (i < least || platform_benchmark_seconds() - begin < budget);
-         i++) {
-        double start = platform_benchmark_seconds();
-        double took;
-
-        for (unsigned k = 0; result == QRES_OK && k < times; k++) {
-            result = once(context);
-        }
-        took = (platform_benchmark_seconds() - start) / times;
-        *seconds = i == 0 || took < *seconds ? took : *seconds;
-        if (took * times < CLOCK_LEAST) {
-            times = 1 + (unsigned)(CLOCK_LEAST / (took + 1e-7));
-        }
-    }
-    return result;
-}
 
 void figures_add(struct figures *sum, const struct figures *more) {
     sum->raw += more->raw;

@@ -86,7 +86,9 @@ static enum exit_code add_peers(struct bench *bench) {
                                  "a list from %s",
                                  name, every);
             }
-            say("bench: skipped %s: this build does not include it", name);
+            say("bench: skipped %s: the program qres-peers is not beside qres; "
+                "it is installed with the recorder",
+                name);
         }
         list += size;
         list += *list == ',';
@@ -342,6 +344,7 @@ enum exit_code run_bench(const struct options *options) {
     struct bench bench = {0};
     enum exit_code worst;
 
+    peers_locate(options);
     if (options->summary && options->operand_count == 1 &&
         is_folder(options->operands[0])) {
         return bench_public(options);

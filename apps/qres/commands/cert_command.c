@@ -11,8 +11,6 @@
 
 #include "options.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include "base_collections.h"
 #include "cert_renew.h"
 #include "certificate_file.h"
@@ -340,13 +338,3 @@ enum exit_code run_cert(const struct options *options) {
     free(state);
     return code;
 }
-
-#else
-
-enum exit_code run_cert(const struct options *options) {
-    (void)options;
-    say("cert: " SODIUM_MISSING_TEXT);
-    return EXIT_CODE_INTERNAL;
-}
-
-#endif

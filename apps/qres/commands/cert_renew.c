@@ -6,8 +6,6 @@
 #include "swarm_actions.h"
 #include "wall_clock.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include "cert_renew.h"
 
 #include <inttypes.h>
@@ -234,5 +232,3 @@ enum exit_code renewal_install(const struct renewal_target *target,
     }
     return EXIT_CODE_DONE;
 }
-
-#endif

@@ -7,8 +7,6 @@
 
 #include "options.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <stdio.h>
 
 #include "model_file.h"
@@ -86,5 +84,3 @@ void warn_of_drift(const struct model_change *change) {
             name);
     }
 }
-
-#endif

@@ -12,8 +12,6 @@
 #include "base_json.h"
 #include "options.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include "sample_set.h"
 #include "swarm_crypto.h"
 #include "swarm_proof.h"
@@ -603,13 +601,3 @@ enum exit_code run_proof(const struct options *options) {
     generators_free(&step.generators);
     return code;
 }
-
-#else
-
-enum exit_code run_proof(const struct options *options) {
-    (void)options;
-    say("proof: " SODIUM_MISSING_TEXT);
-    return EXIT_CODE_INTERNAL;
-}
-
-#endif

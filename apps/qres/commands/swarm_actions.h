@@ -24,7 +24,6 @@ struct qres_training;
 enum exit_code read_stored_model(struct model_client *client,
                                  struct qres_training *training);
 
-/* These exist only in a build with libsodium. */
 enum exit_code run_swarm_create(const struct options *options);
 enum exit_code run_swarm_init(const struct options *options);
 enum exit_code run_swarm_trial(const struct options *options);

@@ -6,8 +6,6 @@
 #include "swarm_actions.h"
 #include "wall_clock.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -316,5 +314,3 @@ enum exit_code run_swarm_replace(const struct options *options) {
     issuer_close(&issuer);
     return code;
 }
-
-#endif

@@ -7,13 +7,10 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "option_table.h"
-#include "swarm_actions.h"
-
-#ifdef QRES_HAVE_SODIUM
-
 #include "mask_storage.h"
+#include "option_table.h"
 #include "privacy_options.h"
+#include "swarm_actions.h"
 #include "swarm_founding.h"
 
 /* "day", "12 h", "300 s" */
@@ -154,21 +151,11 @@ static enum exit_code make_roster(const struct options *options) {
     return EXIT_CODE_DONE;
 }
 
-#define WITH_SODIUM(run) run
-#else
-#define WITH_SODIUM(run) NULL
-#endif
-
-/* NULL: not in this build. */
 static command_run *const action_runs[ACTION_COUNT] = {
-    [ACTION_CREATE] = WITH_SODIUM(run_swarm_create),
-    [ACTION_RUN] = WITH_SODIUM(run_swarm_trial),
-    [ACTION_INIT] = WITH_SODIUM(run_swarm_init),
-    [ACTION_ADD] = WITH_SODIUM(run_swarm_add),
-    [ACTION_REPLACE] = WITH_SODIUM(run_swarm_replace),
-    [ACTION_ROSTER] = WITH_SODIUM(make_roster),
-    [ACTION_AVERAGE] = run_swarm_average,
-    [ACTION_MODEL] = run_swarm_model,
+    [ACTION_CREATE] = run_swarm_create,   [ACTION_RUN] = run_swarm_trial,
+    [ACTION_INIT] = run_swarm_init,       [ACTION_ADD] = run_swarm_add,
+    [ACTION_REPLACE] = run_swarm_replace, [ACTION_ROSTER] = make_roster,
+    [ACTION_AVERAGE] = run_swarm_average, [ACTION_MODEL] = run_swarm_model,
     [ACTION_HISTORY] = run_swarm_history,
 };
 
@@ -228,10 +215,6 @@ static enum exit_code run_action(const struct options *options,
     struct options parsed = *options;
     enum exit_code code;
 
-    if (action_runs[id] == NULL) {
-        say("swarm: " SODIUM_MISSING_TEXT);
-        return EXIT_CODE_INTERNAL;
-    }
     if (operand_count < action->operand_min) {
         return say_usage("swarm", "%s requires %s", action->name,
                          action->operands);

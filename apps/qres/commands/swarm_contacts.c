@@ -5,8 +5,6 @@
  */
 #include "swarm_contacts.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <stdio.h>
 
 #include "swarm_founding.h"
@@ -43,5 +41,3 @@ void check_contacts(const struct contact_list *contacts, uint64_t step_us) {
             (double)step_us / 1e6, (double)step_us / 16000);
     }
 }
-
-#endif

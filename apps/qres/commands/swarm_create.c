@@ -5,8 +5,6 @@
  */
 #include "swarm_actions.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -832,5 +830,3 @@ enum exit_code run_swarm_create(const struct options *options) {
     free(model);
     return code;
 }
-
-#endif

@@ -5,8 +5,6 @@
  */
 #include "swarm_flower.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <assert.h>
 #include <errno.h>
 #include <signal.h>
@@ -16,6 +14,7 @@
 #include <unistd.h>
 
 #include "base_platform.h"
+#include "beside_program.h"
 #include "directories.h"
 #include "input.h"
 #include "output.h"
@@ -278,5 +277,3 @@ enum exit_code flower_find_command(struct flower_command *command,
     }
     return code;
 }
-
-#endif

@@ -9,13 +9,10 @@
 
 #include "base_json.h"
 #include "model_client.h"
+#include "stored_models.h"
 #include "swarm_actions.h"
 
 /* ---- --state ------------------------------------------------------------ */
-
-#ifdef QRES_HAVE_SODIUM
-
-#include "stored_models.h"
 
 static enum exit_code open_stored(struct stored_models *models,
                                   const struct options *options) {
@@ -110,18 +107,6 @@ static enum exit_code read_state(struct model_client *client, bool is_list,
     stored_models_close(&models);
     return code;
 }
-
-#else
-
-static enum exit_code read_state(struct model_client *client, bool is_list,
-                                 struct qres_training *training) {
-    (void)client;
-    (void)is_list;
-    (void)training;
-    return say_usage("swarm", "--state requires a build with libsodium");
-}
-
-#endif
 
 enum exit_code read_stored_model(struct model_client *client,
                                  struct qres_training *training) {

@@ -6,8 +6,6 @@
 #include "swarm_actions.h"
 #include "wall_clock.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -525,5 +523,3 @@ enum exit_code run_swarm_init(const struct options *options) {
     return code == EXIT_CODE_DONE ? create_swarm(&founding, &roster, options)
                                   : code;
 }
-
-#endif

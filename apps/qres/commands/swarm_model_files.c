@@ -11,8 +11,6 @@
 #include "swarm_actions.h"
 #include "wall_clock.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <math.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -503,14 +501,3 @@ enum exit_code exchange_model_files(struct model_client *client,
     model_file_free(&job.trained);
     return code;
 }
-
-#else
-
-enum exit_code exchange_model_files(struct model_client *client,
-                                    const char *trained) {
-    (void)client;
-    (void)trained;
-    return say_usage("swarm", "--model requires a build with libsodium");
-}
-
-#endif

@@ -9,8 +9,6 @@
  */
 #include "swarm_actions.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <errno.h>
 #include <fcntl.h>
 #include <math.h>
@@ -638,5 +636,3 @@ enum exit_code run_swarm_trial(const struct options *options) {
     mask_trial_signals(SIG_UNBLOCK);
     return code;
 }
-
-#endif

@@ -81,10 +81,6 @@ struct trial {
 
 /* ==== Recorders (swarm_run_recorders.c) =================================== */
 
-/* Returns a path to free, or NULL unless access() with `mode` succeeds. */
-char *find_beside_program(const struct options *options, const char *name,
-                          int mode);
-
 /* Returns when all accept requests. Stop them even after an error. */
 enum exit_code trial_start_recorders(struct trial *trial);
 void trial_stop_recorders(struct trial *trial);

@@ -6,8 +6,6 @@
  */
 #include "swarm_run.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -242,5 +240,3 @@ void trial_show_wait(struct trial *trial) {
         (void)fputc('\n', stderr);
     }
 }
-
-#endif

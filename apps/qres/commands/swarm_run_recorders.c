@@ -5,8 +5,6 @@
  */
 #include "swarm_run.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -16,6 +14,7 @@
 
 #include "base_json.h"
 #include "base_platform.h"
+#include "beside_program.h"
 #include "directories.h"
 #include "qres/credentials.h"
 #include "wall_clock.h"
@@ -131,27 +130,6 @@ static enum exit_code assign_ports(struct trial *trial) {
     return EXIT_CODE_DONE;
 }
 
-char *find_beside_program(const struct options *options, const char *name,
-                          int mode) {
-    char *self = platform_real_path("/proc/self/exe");
-    char *path;
-
-    if (self == NULL && strchr(options->program, '/') != NULL) {
-        self = platform_real_path(options->program);
-    }
-    if (self == NULL) {
-        return NULL;
-    }
-    *strrchr(self, '/') = '\0';
-    path = path_join(*self != '\0' ? self : "/", name);
-    free(self);
-    if (path != NULL && access(path, mode) != 0) {
-        free(path);
-        return NULL;
-    }
-    return path;
-}
-
 static enum exit_code start_recorder(const struct trial *trial,
                                      struct trial_member *member,
                                      const char *program,
@@ -263,5 +241,3 @@ void trial_stop_recorders(struct trial *trial) {
         process_tree_wait(&trial->members[i].recorder);
     }
 }
-
-#endif

@@ -5,8 +5,6 @@
  */
 #include "swarm_run.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <errno.h>
 
 #include "base_platform.h"
@@ -121,5 +119,3 @@ enum exit_code trial_save_model(const struct trial *trial,
     }
     return code;
 }
-
-#endif

@@ -5,8 +5,6 @@
  */
 #include "swarm_run.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -198,5 +196,3 @@ void trial_stop_scripts(struct trial *trial) {
     }
     trial_relay_output(trial, 0);
 }
-
-#endif

@@ -5,8 +5,6 @@
  */
 #include "swarm_traffic.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
@@ -312,5 +310,3 @@ void warn_of_seat_traffic(const struct issuer *issuer, uint32_t members,
                 : "");
     }
 }
-
-#endif

@@ -8,8 +8,6 @@
 
 #include "swarm_actions.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include "issuer.h"
 #include "swarm_founding.h"
 
@@ -41,5 +39,4 @@ void advise_longer_rounds(const struct swarm_founding *founding,
 void warn_of_seat_traffic(const struct issuer *issuer, uint32_t members,
                           uint32_t added);
 
-#endif
 #endif

@@ -6,8 +6,6 @@
 #include "swarm_crypto.h"
 #include "swarm_training.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
@@ -285,5 +283,3 @@ void report_training(const struct swarm_founding *founding) {
            "be offline or malicious; an unused join file counts as offline\n",
            3 * faults + 1, (unsigned)founding->nodes, faults);
 }
-
-#endif

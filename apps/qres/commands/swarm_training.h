@@ -8,8 +8,6 @@
 
 #include "swarm_actions.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include "swarm_founding.h"
 
 /* Returns a given option that only a committee swarm has, or NULL. */
@@ -31,5 +29,4 @@ void describe_model(struct qres_training *training,
 /* Prints the model, the encoding of changes and the committee. */
 void report_training(const struct swarm_founding *founding);
 
-#endif
 #endif

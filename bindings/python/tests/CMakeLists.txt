@@ -13,11 +13,7 @@ endif()
 set(tests ${CMAKE_CURRENT_SOURCE_DIR})
 set(compat ${PROJECT_SOURCE_DIR}/tests/compat)
 set(venv ${PROJECT_BINARY_DIR}/python)
-set(recorder)
-if(TARGET qresd)
-  set(recorder NEEDS qresd)
-endif()
-qres_test(python.wheel GROUP python ${recorder}
+qres_test(python.wheel GROUP python NEEDS qresd
   COMMAND ${tests}/install_wheel.sh
   ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR} ${venv})
 set_tests_properties(python.wheel PROPERTIES FIXTURES_SETUP wheel)
@@ -33,9 +29,7 @@ qres_test(python.sdist GROUP packages COMMAND ${tests}/run_installed.sh ${venv}
   ${PROJECT_SOURCE_DIR}/tests/portability/test_release.py sdist)
 set_tests_properties(python.sdist PROPERTIES FIXTURES_REQUIRED wheel)
 python_test(wheel_size ${tests}/wheel_size.py)
-if(sodium AND http_server)
-  python_test(first_training ${tests}/first_training.py)
-endif()
+python_test(first_training ${tests}/first_training.py)
 python_test(manual ${PROJECT_SOURCE_DIR}/tests/docs/python_blocks.py
   ${PROJECT_SOURCE_DIR})
 python_test(inventory ${compat}/inventory.py python)
@@ -51,7 +45,7 @@ foreach(script ${scripts})
   string(REGEX REPLACE "^test_" "" name ${name})
   if(name STREQUAL "frames")
     python_test(frames ${script} 100)
-  elseif(name MATCHES "^(every_entry|home_assistant_import)$" AND TARGET qresd)
+  elseif(name MATCHES "^(every_entry|home_assistant_import)$")
     python_test(${name} ${script} ${PROJECT_SOURCE_DIR} $<TARGET_FILE:qres>
       NEEDS qresd)
   else()
@@ -78,10 +72,8 @@ long_python_test(frames ${run} ${tests}/test_frames.py 2000)
 long_python_test(arrow_random ${run} ${tests}/test_arrow_random.py --frames 2000)
 long_python_test(merge_model ${run} ${tests}/test_merge_model.py ${product} 600)
 long_python_test(convert_memory ${run} ${tests}/convert_memory.py)
-if(TARGET qresd)
-  long_python_test(home_assistant_scale ${run} ${tests}/home_assistant_scale.py
-    ${product} 3)
-endif()
+long_python_test(home_assistant_scale ${run} ${tests}/home_assistant_scale.py
+  ${product} 3)
 long_python_test(boundaries ${run} ${tests}/test_boundaries.py --seeds 10)
 foreach(name convert_xlsx scan_polars dask)
   long_python_test(${name} QRES_MUTATIONS=3000 QRES_SEEDS=10

@@ -14,7 +14,7 @@ struct output;
 
 /* A gzip file as the text in it. */
 
-/* See input_unpack. QRES_E_ARG if this program was built without zlib. */
+/* See input_unpack. QRES_E_ARG in WebAssembly, which has no zlib. */
 int input_inflate(struct input *input, struct fault *fault);
 
 /* ==== Output errors and flushing ========================================== */

@@ -9,7 +9,7 @@
 #include "fault.h"
 #include "input.h"
 
-#ifdef QRES_HAVE_ZLIB
+#ifndef __wasm__ /* the modules contain no zlib */
 
 #include <stdlib.h>
 #include <string.h>

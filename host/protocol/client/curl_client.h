@@ -1,8 +1,8 @@
 /*
  * curl_client.h: a connection through libcurl, which is loaded on demand.
  *
- * Module: protocol/client. Requires QRES_HAVE_CURL. Requests block and the
- * library is large, so the recorder uses this only in child processes.
+ * Module: protocol/client. Requests block and the library is large, so the
+ * recorder uses this only in child processes.
  */
 #ifndef QRES_HOST_CURL_CLIENT_H
 #define QRES_HOST_CURL_CLIENT_H

@@ -7,8 +7,6 @@
 #include "protocol_http_private.h"
 #include "wall_clock.h"
 
-#ifdef QRES_HAVE_OPENSSL
-
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -375,47 +373,3 @@ void tls_session_free(struct tls_session *session) {
         free(session);
     }
 }
-
-#else /* Without a server, no session can exist. */
-
-struct tls_server *tls_server_open(const struct tls_config *config,
-                                   struct fault *fault) {
-    (void)config;
-    (void)fault_set(fault, QRES_E_FOUND,
-                    "HTTPS requires a build with OpenSSL 3 (libssl-dev)");
-    return NULL;
-}
-
-void tls_server_free(struct tls_server *server) {
-    (void)server;
-}
-
-struct tls_session *tls_session_open(struct tls_server *server, int socket) {
-    (void)server, (void)socket;
-    return NULL;
-}
-
-ssize_t tls_receive(struct tls_session *session, void *bytes, size_t size) {
-    (void)session, (void)bytes, (void)size;
-    return -1;
-}
-
-ssize_t tls_send(struct tls_session *session, const void *bytes, size_t size) {
-    (void)session, (void)bytes, (void)size;
-    return -1;
-}
-
-void tls_shutdown(struct tls_session *session, bool is_complete) {
-    (void)session, (void)is_complete;
-}
-
-enum tls_trigger tls_receive_trigger(const struct tls_session *session) {
-    (void)session;
-    return TLS_WHEN_READABLE;
-}
-
-void tls_session_free(struct tls_session *session) {
-    (void)session;
-}
-
-#endif

@@ -45,7 +45,7 @@ void tls_server_free(struct tls_server *server);
  * Requests and their answers, and events by WebSocket. It runs in a loop of
  * libuv, which another program owns, and has no thread. What a request may
  * bring and how many come at a time is limited, and an answer is made only as
- * fast as it is taken. It exists only if QRES_HAVE_HTTP is defined.
+ * fast as it is taken.
  */
 
 #define HTTP_WORDS_MOST 32 /* NAME=VALUE behind the path */

@@ -13,8 +13,6 @@
 #include "fault.h"
 #include "protocol_mqtt.h"
 
-#ifdef QRES_HAVE_MOSQUITTO
-
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -552,68 +550,6 @@ void mqtt_client_free(struct mqtt_client *client) {
         free(client);
     }
 }
-
-#else
-
-int mqtt_client_check(const struct mqtt_broker *broker, struct fault *fault) {
-    (void)broker;
-    return fault_set(fault, QRES_E_FOUND,
-                     "this build has no MQTT support; install "
-                     "libmosquitto-dev and build again");
-}
-
-int mqtt_client_open(struct mqtt_client **out,
-                     const struct mqtt_client_config *config,
-                     struct fault *fault) {
-    *out = NULL;
-    return mqtt_client_check(&config->broker, fault);
-}
-
-/* No client exists to call the others with. */
-
-void mqtt_client_discard(struct mqtt_client *client) {
-    (void)client;
-}
-
-void mqtt_client_update(struct mqtt_client *client) {
-    (void)client;
-}
-
-void mqtt_client_want_retained(struct mqtt_client *client) {
-    (void)client;
-}
-
-void mqtt_client_request_retained(struct mqtt_client *client,
-                                  const char *topic) {
-    (void)client;
-    (void)topic;
-}
-
-bool mqtt_client_publish_tracked(struct mqtt_client *client, const char *topic,
-                                 struct qres_cell payload,
-                                 struct mqtt_receipt receipt) {
-    (void)client;
-    (void)topic;
-    (void)payload;
-    (void)receipt;
-    return false;
-}
-
-const struct mqtt_client_stats *
-mqtt_client_stats(const struct mqtt_client *client) {
-    (void)client;
-    return NULL;
-}
-
-void mqtt_client_close(struct mqtt_client *client) {
-    (void)client;
-}
-
-void mqtt_client_free(struct mqtt_client *client) {
-    (void)client;
-}
-
-#endif
 
 bool mqtt_client_publish(struct mqtt_client *client, const char *topic,
                          struct qres_cell payload) {

@@ -7,7 +7,7 @@
  */
 #include "iql_syntax.h"
 
-#ifdef QRES_HAVE_PCRE2
+#ifndef QRES_FILE_TOOLS_ONLY
 
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
@@ -190,7 +190,9 @@ struct qres_cell iql_regex_literal(const struct iql_regex *regex) {
 
 struct iql_regex *iql_regex_compile(struct iql_query *query,
                                     struct qres_cell pattern) {
-    iql_fail(query, "the regular expression /%.*s/ requires a build with PCRE2",
+    iql_fail(query,
+             "the regular expression /%.*s/ requires the qres that comes with "
+             "the recorder; this one has only the file tools",
              IQL_SHOWN(pattern));
     return NULL;
 }

@@ -351,15 +351,6 @@ bool remote_settings_check_files(const struct settings *settings,
                                  char reason[REASON_SIZE]) {
     struct remote_server server;
 
-#ifndef QRES_HAVE_CURL
-    if (settings->remotes != NULL) {
-        return report_remote(
-            settings->remotes->kind,
-            "this build lacks libcurl; install libcurl4-openssl-dev and "
-            "zlib1g-dev, and build again",
-            reason);
-    }
-#endif
     for (const struct remote_setting *at = settings->remotes; at != NULL;
          at = at->next) {
         char *template;

@@ -11,8 +11,6 @@
 #include "state_file.h"
 #include "wall_clock.h"
 
-#ifdef QRES_HAVE_HTTP
-
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -528,42 +526,3 @@ void web_log_line(void *context, char *line) {
     }
     news("%s", line);
 }
-
-#else
-
-void web_hide_tokens(const struct web *web, char *text) {
-    (void)web;
-    (void)text;
-}
-
-void web_log_line(void *context, char *line) {
-    (void)context;
-    news("%s", line);
-}
-
-bool web_check_tls(const struct settings *settings) {
-    (void)settings;
-    return true;
-}
-
-bool web_open(struct web **web, const struct web_config *config) {
-    (void)config;
-    *web = NULL;
-    news("http requires a build with libhttp-parser or libllhttp, and with "
-         "libwslay, libmd and zlib");
-    return false;
-}
-
-void web_hand_on(struct web *web) {
-    (void)web;
-}
-
-void web_close(struct web *web) {
-    (void)web;
-}
-
-void web_free(struct web *web) {
-    (void)web;
-}
-
-#endif

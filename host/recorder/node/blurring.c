@@ -6,7 +6,6 @@
  * A release is drawn on the loop, kept by a worker, and only then given to the
  * node, which says it again and again while it stands.
  */
-#ifdef QRES_HAVE_SODIUM
 
 #include "recorder_node_private.h"
 
@@ -576,5 +575,3 @@ void blurring_write(const struct blurring *blurring, struct json *json,
     write_block_budget(budget, json);
     json_close(json, '}');
 }
-
-#endif

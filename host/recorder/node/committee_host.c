@@ -7,8 +7,6 @@
 #include "recorder_node.h"
 #include "settings.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <inttypes.h>
 #include <math.h>
 #include <stdlib.h>
@@ -928,5 +926,3 @@ void committee_host_free(struct committee_host *committee) {
     free(committee->change);
     free(committee->exact);
 }
-
-#endif

@@ -7,8 +7,6 @@
 #include "recorder_node.h"
 #include "settings.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include "recorder_node_private.h"
 
 bool committee_settings_check(const struct node_host *host,
@@ -47,5 +45,3 @@ bool committee_settings_check(const struct node_host *host,
     }
     return false;
 }
-
-#endif

@@ -7,8 +7,6 @@
 #include "recorder_node.h"
 #include "wall_clock.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <math.h>
 
 #include "host_member.h"
@@ -134,5 +132,3 @@ void committee_host_write(const struct committee_host *committee,
     stall_report_write(host, json);
     json_close(json, '}');
 }
-
-#endif

@@ -9,8 +9,6 @@
 #include "settings.h"
 #include "wall_clock.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <inttypes.h>
 #include <math.h>
 #include <stdlib.h>
@@ -218,14 +216,3 @@ void estimate_host_free(struct node_host *host) {
     free(host->estimate.protocol);
     gene_copy_free(&host->estimate.gene);
 }
-
-#else
-
-bool membership_estimate(struct membership *membership,
-                         struct swarm_model *model) {
-    (void)membership;
-    (void)model;
-    return false;
-}
-
-#endif

@@ -3,7 +3,6 @@
  *
  * Module: recorder/node.
  */
-#ifdef QRES_HAVE_SODIUM
 
 #include "recorder_node_private.h"
 
@@ -527,5 +526,3 @@ void fleet_write(struct node_host *host, uint64_t stamp, struct json *json) {
     }
     json_close(json, ']');
 }
-
-#endif

@@ -7,8 +7,6 @@
 #include "recorder_node.h"
 #include "settings.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <inttypes.h>
 
 #include "directories.h"
@@ -171,12 +169,3 @@ const struct model_history *membership_history(struct membership *membership) {
     return host != NULL && host->committee.node != NULL ? &host->history.models
                                                         : NULL;
 }
-
-#else
-
-const struct model_history *membership_history(struct membership *membership) {
-    (void)membership;
-    return NULL;
-}
-
-#endif

@@ -3,7 +3,6 @@
  *
  * Module: recorder/node.
  */
-#ifdef QRES_HAVE_SODIUM
 
 #include "recorder_node_private.h"
 
@@ -173,5 +172,3 @@ void masked_write(const struct masked_rounds *masked, struct json *json,
     write_owing(masked, json);
     json_close(json, '}');
 }
-
-#endif

@@ -6,7 +6,6 @@
  * The loop draws a new update for each round. The worker charges the budget
  * before UPLOAD leaves. The update never reaches the disk or the status.
  */
-#ifdef QRES_HAVE_SODIUM
 
 #include "recorder_node_private.h"
 
@@ -137,5 +136,3 @@ int masked_charge_share(struct masked_rounds *masked) {
     masked->outcome.is_failing = result != QRES_OK;
     return result;
 }
-
-#endif

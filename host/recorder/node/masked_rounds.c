@@ -3,7 +3,6 @@
  *
  * Module: recorder/node. Spec: spec/masking.md 9.
  */
-#ifdef QRES_HAVE_SODIUM
 
 #include "recorder_node_private.h"
 
@@ -747,5 +746,3 @@ void masked_free(struct masked_rounds *masked) {
     free(masked->roster_path);
     free(masked->memory_path);
 }
-
-#endif

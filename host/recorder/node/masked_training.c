@@ -7,7 +7,6 @@
  * The change stays in this file. It leaves the node only as the update of a
  * round, and the committee receives only verified means.
  */
-#ifdef QRES_HAVE_SODIUM
 
 #include "link_udp.h"
 #include "mask_post.h"
@@ -235,5 +234,3 @@ bool masked_locate(struct masked_rounds *masked, uint8_t position,
     }
     return true;
 }
-
-#endif

@@ -4,7 +4,6 @@
  *
  * Module: recorder/node. Spec: spec/masking.md 11.
  */
-#ifdef QRES_HAVE_SODIUM
 
 #include "recorder_node_private.h"
 
@@ -112,5 +111,3 @@ void masked_rate(struct masked_rounds *masked) {
         }
     }
 }
-
-#endif

@@ -4,7 +4,6 @@
  * Module: recorder/node. Spec: spec/masking.md 4 and 9. A proof takes a tenth
  * of a second, and each update is on the disk before it leaves.
  */
-#ifdef QRES_HAVE_SODIUM
 
 #include "fault.h"
 #include "link_udp.h"
@@ -262,5 +261,3 @@ void masked_work(struct masked_rounds *masked) {
         masked->seat != NULL && mask_seat_waits(masked->seat);
     masked_notes_free(&masked->taken);
 }
-
-#endif

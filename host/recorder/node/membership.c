@@ -8,8 +8,6 @@
 #include "settings.h"
 #include "stream_monitor.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -283,83 +281,3 @@ void membership_free(struct membership *membership) {
     }
     free(membership);
 }
-
-#else
-
-bool membership_open(struct membership **membership,
-                     const struct settings *settings, const char *state,
-                     struct hook *hook) {
-    (void)settings;
-    (void)state;
-    (void)hook;
-    *membership = NULL;
-    news("joining a swarm requires a build with libsodium");
-    return false;
-}
-
-void membership_row(struct membership *membership,
-                    const struct stream_monitor *monitor, struct qres_cell head,
-                    struct qres_cell row, int64_t time_s) {
-    (void)membership;
-    (void)monitor;
-    (void)head;
-    (void)row;
-    (void)time_s;
-}
-
-void membership_series(struct membership *membership,
-                       const struct series_row *row) {
-    (void)membership;
-    (void)row;
-}
-
-void membership_watch_fleet(struct membership *membership) {
-    (void)membership;
-}
-
-void membership_write(struct membership *membership, uint64_t stamp,
-                      struct json *json) {
-    (void)membership;
-    (void)stamp;
-    (void)json;
-}
-
-void membership_write_list(struct membership *membership,
-                           enum membership_list list, struct json *json) {
-    (void)membership;
-    (void)list;
-    (void)json;
-}
-
-bool membership_count(struct membership *membership, size_t number,
-                      struct membership_counts *counts) {
-    (void)membership;
-    (void)number;
-    (void)counts;
-    return false;
-}
-
-bool membership_fleet(struct membership *membership, size_t number, bool asks,
-                      const char **swarm, uint32_t counts[MEMBERSHIP_STATES]) {
-    (void)membership;
-    (void)number;
-    (void)asks;
-    (void)swarm;
-    (void)counts;
-    return false;
-}
-
-void membership_end(struct membership *membership) {
-    (void)membership;
-}
-
-bool membership_is_over(const struct membership *membership) {
-    (void)membership;
-    return true;
-}
-
-void membership_free(struct membership *membership) {
-    (void)membership;
-}
-
-#endif

@@ -4,17 +4,6 @@
  * Module: recorder/node. Spec: spec/vector.md.
  */
 #include "hook.h"
-#include "recorder_node.h"
-#include "settings.h"
-
-static int refuse_submission(struct fault *fault) {
-    return fault_set(
-        fault, QRES_E_STATE,
-        "this recorder is not in a vector swarm; create one with "
-        "`qres swarm init --vector N` and start qresd with --join");
-}
-
-#ifdef QRES_HAVE_SODIUM
 
 #include <inttypes.h>
 #include <math.h>
@@ -23,7 +12,16 @@ static int refuse_submission(struct fault *fault) {
 
 #include "certificate_file.h"
 #include "host_member.h"
+#include "recorder_node.h"
 #include "recorder_node_private.h"
+#include "settings.h"
+
+static int refuse_submission(struct fault *fault) {
+    return fault_set(
+        fault, QRES_E_STATE,
+        "this recorder is not in a vector swarm; create one with "
+        "`qres swarm init --vector N` and start qresd with --join");
+}
 
 uint32_t model_host_length(const struct node_host *host) {
     return qres_policy_is_committee(&host->policy)
@@ -379,55 +377,3 @@ void model_host_end(struct node_host *host) {
 void model_host_free(struct node_host *host) {
     free(host->model.weights);
 }
-
-#else
-
-bool membership_describe(struct membership *membership,
-                         struct swarm_info *info) {
-    (void)membership;
-    (void)info;
-    return false;
-}
-
-int membership_submit(struct membership *membership,
-                      const struct model_submission *submission,
-                      struct fault *fault) {
-    (void)membership;
-    (void)submission;
-    return refuse_submission(fault);
-}
-
-void membership_note_trainer(struct membership *membership,
-                             enum trainer_event event) {
-    (void)membership;
-    (void)event;
-}
-
-void membership_explain_wait(struct membership *membership,
-                             char reason[MEMBERSHIP_REASON_SIZE]) {
-    (void)membership;
-    reason[0] = '\0';
-}
-
-bool membership_model(struct membership *membership, enum swarm_view view,
-                      struct swarm_model *model) {
-    (void)membership;
-    (void)view;
-    (void)model;
-    return false;
-}
-
-bool membership_evaluated(struct membership *membership,
-                          struct swarm_model *model) {
-    (void)membership;
-    (void)model;
-    return false;
-}
-
-void membership_watch(struct membership *membership,
-                      struct model_watcher *watcher) {
-    (void)membership;
-    (void)watcher;
-}
-
-#endif

@@ -7,8 +7,6 @@
 #include "log_checkpoint.h"
 #include "wall_clock.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include "recorder_node_private.h"
 
 #include <inttypes.h>
@@ -337,5 +335,3 @@ void neighbour_news_free(struct neighbour_news *own) {
     qres_buffer_free(&own->writing);
     qres_buffer_free(&own->head);
 }
-
-#endif

@@ -6,8 +6,6 @@
 #include "base_json.h"
 #include "recorder_node.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <string.h>
 
 #include "certificate_file.h"
@@ -274,5 +272,3 @@ void node_host_write(struct node_host *host, uint64_t stamp,
         fleet_write(host, stamp, json);
     }
 }
-
-#endif

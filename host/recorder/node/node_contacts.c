@@ -5,8 +5,6 @@
  */
 #include "recorder_node.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include "recorder_node_private.h"
 
 #include <stdlib.h>
@@ -154,5 +152,3 @@ void node_contacts_free(struct node_contacts *contacts) {
         name_lookup_release(contacts->named[i].lookup);
     }
 }
-
-#endif

@@ -9,8 +9,6 @@
 #include "settings.h"
 #include "wall_clock.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include "recorder_node_private.h"
 
 #include <errno.h>
@@ -676,5 +674,3 @@ void node_host_free(struct node_host *host) {
     free(host->join_path);
     free(host->reputation);
 }
-
-#endif

@@ -6,8 +6,6 @@
 #include "column_learner.h"
 #include "recorder_node.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include "host_member.h"
 #include "recorder_node_private.h"
 
@@ -45,14 +43,3 @@ bool membership_learner(struct membership *membership,
     }
     return host != NULL;
 }
-
-#else
-
-bool membership_learner(struct membership *membership,
-                        struct learner_node *node) {
-    (void)membership;
-    (void)node;
-    return false;
-}
-
-#endif

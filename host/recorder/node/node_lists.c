@@ -6,8 +6,6 @@
 #include "base_json.h"
 #include "recorder_node.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <string.h>
 
 #include "certificate_file.h"
@@ -97,5 +95,3 @@ void node_host_write_genes(struct node_host *host, struct json *json) {
     json_hex(json, "bytes", bytes, size);
     json_close(json, '}');
 }
-
-#endif

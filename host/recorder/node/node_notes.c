@@ -6,8 +6,6 @@
 #include "hook.h"
 #include "recorder_node.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <inttypes.h>
 
 #include "certificate_file.h"
@@ -83,5 +81,3 @@ void node_host_note(void *context, const struct qres_notice *notice) {
         tell_losses(host, notice->value);
     }
 }
-
-#endif

@@ -8,8 +8,6 @@
 #include "text_csv.h"
 #include "wall_clock.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <string.h>
 
 #include "neighbouring.h"
@@ -121,5 +119,3 @@ void node_host_share_series(struct node_host *host,
         }
     }
 }
-
-#endif

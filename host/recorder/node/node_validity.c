@@ -8,8 +8,6 @@
 #include "recorder_node.h"
 #include "wall_clock.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <inttypes.h>
 #include <string.h>
 
@@ -250,5 +248,3 @@ void node_validity_write(const struct node_host *host, struct json *json) {
     json_text(json, "expires", UTC_TEXT(node_validity_expiry_s(host), SECOND));
     json_close(json, '}');
 }
-
-#endif

@@ -26,7 +26,7 @@ struct stream_monitor;
 /*
  * The recorder as a member of a swarm, of neighbours, or of both. One column
  * speaks for the node: what its model has learned is shared. Neighbours are
- * told what sensors read. Without libsodium there is no membership.
+ * told what sensors read.
  */
 
 struct membership;
@@ -154,8 +154,7 @@ void membership_free(struct membership *membership);
 
 /*
  * Submits weights to a swarm and reads its global model. All functions accept a
- * NULL membership, and exist in a build without libsodium. Call them on the
- * recorder's loop only.
+ * NULL membership. Call them on the recorder's loop only.
  */
 
 #define MEMBERSHIP_REASON_SIZE 576

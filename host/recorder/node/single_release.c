@@ -10,8 +10,6 @@
  */
 #include "hook.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -329,5 +327,3 @@ bool single_release_recover(struct node_host *host) {
     }
     return is_found;
 }
-
-#endif

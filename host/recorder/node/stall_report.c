@@ -8,8 +8,6 @@
 #include "recorder_node.h"
 #include "wall_clock.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <inttypes.h>
 #include <math.h>
 
@@ -249,5 +247,3 @@ void stall_report_count(const struct node_host *host,
         counts->stall_member_count = stall->members.count;
     }
 }
-
-#endif

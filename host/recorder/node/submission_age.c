@@ -6,8 +6,6 @@
 #include "hook.h"
 #include "recorder_node.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <string.h>
 
 #include "host_member.h"
@@ -103,5 +101,3 @@ int submission_refuse_outdated(struct committee_host *committee,
     return fault_set(fault, QRES_E_END, "%s",
                      submission_explain_outdated(committee, kind, reason));
 }
-
-#endif

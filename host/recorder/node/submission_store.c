@@ -8,9 +8,17 @@
  * a slow disk does not delay a change. Until a clean stop, the file also names
  * the machine's boot, which reveals a power failure before that sync.
  */
+#include <errno.h>
+#include <string.h>
+
 #include "base_platform.h"
+#include "directories.h"
 #include "hook.h"
+#include "qres/bits.h"
 #include "recorder_node.h"
+#include "recorder_node_private.h"
+#include "state_file.h"
+#include "wall_clock.h"
 
 bool boot_id_read(uint8_t id[BOOT_ID_SIZE]) {
     int file = platform_open("/proc/sys/kernel/random/boot_id", PLATFORM_READ);
@@ -23,17 +31,6 @@ bool boot_id_read(uint8_t id[BOOT_ID_SIZE]) {
     (void)platform_close(file);
     return is_known;
 }
-
-#ifdef QRES_HAVE_SODIUM
-
-#include <errno.h>
-#include <string.h>
-
-#include "directories.h"
-#include "qres/bits.h"
-#include "recorder_node_private.h"
-#include "state_file.h"
-#include "wall_clock.h"
 
 #define DELIVERY_MS 1000 /* allowed for a response to leave the process */
 
@@ -135,5 +132,3 @@ void submission_store_close(struct submission_store *store) {
         (void)platform_close(store->file);
     }
 }
-
-#endif

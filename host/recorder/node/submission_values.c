@@ -6,8 +6,6 @@
 #include "hook.h"
 #include "recorder_node.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <float.h>
 #include <math.h>
 #include <string.h>
@@ -252,5 +250,3 @@ void submission_convert(struct committee_host *committee) {
         convert_to_units(committee);
     }
 }
-
-#endif

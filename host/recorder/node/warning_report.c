@@ -10,8 +10,6 @@
 #include "recorder_node.h"
 #include "wall_clock.h"
 
-#ifdef QRES_HAVE_SODIUM
-
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -334,5 +332,3 @@ void warning_report_count(const struct node_host *host,
         counts->is_over_budget = report->budget.is_reached;
     }
 }
-
-#endif

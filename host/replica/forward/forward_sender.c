@@ -44,24 +44,8 @@ static uint64_t lesser(uint64_t a, uint64_t b) {
 }
 
 static const struct forward_transport *
-find_transport(const struct forward_target *target, struct fault *fault) {
-    bool is_mqtt = forward_target_url(target).is_mqtt;
-
-#ifdef QRES_HAVE_MOSQUITTO
-    if (is_mqtt) {
-        return &forward_mqtt;
-    }
-#endif
-#ifdef QRES_HAVE_CURL
-    if (!is_mqtt) {
-        return &forward_http;
-    }
-#endif
-    (void)fault_set(
-        fault, QRES_E_FOUND,
-        "this build lacks that protocol; install %s and build again",
-        is_mqtt ? "libmosquitto-dev" : "libcurl4-openssl-dev and zlib1g-dev");
-    return NULL;
+find_transport(const struct forward_target *target) {
+    return forward_target_url(target).is_mqtt ? &forward_mqtt : &forward_http;
 }
 
 int forward_sender_check(const struct forward_target *target,
@@ -70,8 +54,7 @@ int forward_sender_check(const struct forward_target *target,
     const char *secret = target->options[FORWARD_SECRET_FILE];
     struct forward_key key;
 
-    if (find_transport(target, fault) != NULL &&
-        mqtt_broker_check(&server, fault) == QRES_OK && secret != NULL) {
+    if (mqtt_broker_check(&server, fault) == QRES_OK && secret != NULL) {
         (void)forward_key_read(&key, secret, fault);
     }
     return fault->result;
@@ -398,8 +381,7 @@ static int open_cursor(struct sender *sender, struct fault *fault) {
 
 void forward_sender_run(const struct forward_config *config) {
     struct fault fault = {0};
-    const struct forward_transport *transport =
-        find_transport(config->target, &fault);
+    const struct forward_transport *transport = find_transport(config->target);
     struct sender sender = {
         .config = config,
         .url = config->target->options[FORWARD_URL],
@@ -407,7 +389,7 @@ void forward_sender_run(const struct forward_config *config) {
         .queues.state = config->state,
         .delivery = {.config = config, .transport = transport}};
 
-    if (transport != NULL && open_cursor(&sender, &fault) == QRES_OK &&
+    if (open_cursor(&sender, &fault) == QRES_OK &&
         forward_random(&sender.delivery.session, &fault) == QRES_OK &&
         transport->open(&sender.delivery.link, config, &fault) == QRES_OK) {
         enum forward_command command = FORWARD_CONTINUE;
@@ -425,9 +407,7 @@ void forward_sender_run(const struct forward_config *config) {
     if (sender.lock >= 0) {
         (void)close(sender.lock);
     }
-    if (transport != NULL) {
-        transport->close(sender.delivery.link);
-    }
+    transport->close(sender.delivery.link);
     forward_cursor_free(&sender.queues.cursor);
     forward_types_free(&sender.delivery.types);
 }

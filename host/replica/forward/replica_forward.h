@@ -348,7 +348,7 @@ struct forward_config {
     void *context;
 };
 
-/* Checks this build and the target's files, without loading a library. */
+/* Checks the target's files, without loading a library. */
 int forward_sender_check(const struct forward_target *target,
                          struct fault *fault);
 /* Returns when it is told to, or after reporting why it cannot start. */

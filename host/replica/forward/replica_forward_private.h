@@ -260,7 +260,6 @@ struct forward_transport {
     void (*close)(void *state);
 };
 
-/* Each exists only in a build with its library. */
 extern const struct forward_transport forward_http;
 extern const struct forward_transport forward_mqtt;
 

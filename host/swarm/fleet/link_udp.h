@@ -34,11 +34,10 @@ void link_address_write(const struct qres_address *address,
 /* ==== Link UDP (link_udp.c) =============================================== */
 
 /*
- * A session on a UDP socket, in a loop of libuv. Needs libuv; not there without
- * it. Addresses are those of spec/protocol.md 8.1.
+ * A session on a UDP socket, in a loop of libuv. Addresses are those of
+ * spec/protocol.md 8.1.
  */
 
-#ifdef QRES_HAVE_UV
 #include <uv.h>
 
 /* Fields belong to link_udp.c. It may not move while it is open. */
@@ -96,6 +95,5 @@ void link_udp_close(struct link_udp *udp);
 
 /* Microseconds since 1970, by wall_clock.h. */
 uint64_t link_udp_now(void);
-#endif
 
 #endif

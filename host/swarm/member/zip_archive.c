@@ -16,8 +16,6 @@ void zip_archive_free(struct zip_archive *archive) {
     ARRAY_FREE(archive);
 }
 
-#ifdef QRES_HAVE_ZLIB
-
 #define ZLIB_CONST
 #include <zlib.h>
 
@@ -331,24 +329,3 @@ int zip_archive_write(const struct zip_archive *archive, struct output *out,
     qres_buffer_free(&directory);
     return result;
 }
-
-#else
-
-#define NO_ZLIB ".npz files require a build with zlib"
-
-int zip_archive_read(struct zip_archive *archive, const uint8_t *data,
-                     size_t size, struct fault *fault) {
-    (void)archive;
-    (void)data;
-    (void)size;
-    return fault_set(fault, QRES_E_ARG, NO_ZLIB);
-}
-
-int zip_archive_write(const struct zip_archive *archive, struct output *out,
-                      struct fault *fault) {
-    (void)archive;
-    (void)out;
-    return fault_set(fault, QRES_E_ARG, NO_ZLIB);
-}
-
-#endif
