@@ -20,6 +20,8 @@ foreach(unit ${units})
   list(FILTER sources EXCLUDE REGEX "${not_exported}|_windows\\.c$")
   # tests/cli links another object in place of this one.
   list(FILTER sources EXCLUDE REGEX "/format_table\\.c$")
+  # So does two_names.cmake with these two.
+  list(FILTER sources EXCLUDE REGEX "/qresd?\\.c$")
   # qres uses parts of these modules. The rest would load five more libraries.
   if(NOT QRES_SANITIZE)
     list(FILTER sources EXCLUDE REGEX

@@ -21,8 +21,8 @@ PACKAGE = TREE / "bindings/python"
 WORK = TREE / "build/dist"
 VERSION = re.findall(r'(?m)^version = "(.*)"',
                      (PACKAGE / "pyproject.toml").read_text("utf-8"))[0]
-WHEEL_SIZE_MAX = 4_000_000
-RECORDER_WHEEL_SIZE_MAX = 8_000_000
+WHEEL_SIZE_MAX = 5_000_000
+RECORDER_WHEEL_SIZE_MAX = 7_000_000
 GLIBC_MINOR = 28
 NOTICES = "THIRD-PARTY-NOTICES.txt"
 # With -O3 throughout, Zig's wheels exceed their limits. Only -Xclang overrides it.
@@ -92,10 +92,9 @@ def build_recorder_wheel(output: Path, target: str) -> None:
     cpu = RECORDER_WHEELS[target]
     minor, directory = recorder_libraries.GLIBC_MINOR, WORK / "zig" / target
     toolchain = make_toolchain(directory, f"{cpu}-linux-gnu.2.{minor}")
-    libraries = recorder_libraries.add_libraries(directory / "root/usr", cpu)
-    shared = ";".join(map(str, libraries))
+    recorder_libraries.add_libraries(directory, cpu)
     build_wheel(output, target, f"manylinux_2_{minor}_{cpu}", toolchain,
-                f"-Ccmake.define.QRES_BUNDLED_LIBRARIES={shared}", SMALL_CODE,
+                "-Ccmake.define.QRES_TWO_NAMES=ON", SMALL_CODE,
                 f"{FILE_TOOLS_ONLY}OFF", size_max=RECORDER_WHEEL_SIZE_MAX)
 
 

@@ -4,8 +4,7 @@ project(qres_wheel LANGUAGES C)
 
 set(QRES_REUSE_BUILD "" CACHE PATH
     "a finished build of the tree, whose libraries and command are reused")
-set(QRES_BUNDLED_LIBRARIES "" CACHE STRING
-    "shared libraries of qresd to include, each named by its SONAME")
+option(QRES_TWO_NAMES "make qres and qresd one program, as in a release" OFF)
 
 set(tree ${PROJECT_SOURCE_DIR}/tree) # in a source distribution
 if(NOT EXISTS ${tree})
@@ -48,13 +47,11 @@ if(CMAKE_C_COMPILER_ID STREQUAL Clang) # it unrolls many loops that are rarely r
 endif()
 
 find_package(Threads REQUIRED)
+add_custom_target(programs ALL)
 if(QRES_REUSE_BUILD)
   include(${QRES_REUSE_BUILD}/wheel_libraries.cmake)
   add_library(libqres ALIAS qres)
   add_subdirectory(${tree}/bindings/duckdb duckdb)
-  set(command ${PROJECT_BINARY_DIR}/qres${CMAKE_EXECUTABLE_SUFFIX})
-  add_custom_target(command ALL VERBATIM COMMAND ${CMAKE_STRIP} -o ${command}
-    ${strip_options} ${QRES_REUSE_BUILD}/qres${CMAKE_EXECUTABLE_SUFFIX})
 else()
   # `pip install` must also work on a machine that was not prepared for the
   # recorder. Where it was, another missing library is an error.
@@ -73,8 +70,6 @@ else()
   set(QRES_CHECKED OFF)
   set(QRES_JOIN_SOURCES ON)
   add_subdirectory(${tree} tree EXCLUDE_FROM_ALL)
-  set(command $<TARGET_FILE:qres>)
-  add_custom_target(command ALL DEPENDS qres qres_duckdb)
   set(inner_loops qres_host_number qres_room_bits qres_room_codec qres_room_lanes
                   qres_room_quick qres_room_transform) # of compression
   if(WIN32)
@@ -90,6 +85,7 @@ else()
                  APPEND PROPERTY COMPILE_OPTIONS ${QRES_COLD_FLAGS})
   endif()
 endif()
+add_dependencies(programs qres_duckdb)
 
 find_package(Python REQUIRED COMPONENTS Interpreter)
 file(GLOB headers ${tree}/include/qres-*.h ${tree}/include/qres/base.h)
@@ -151,33 +147,46 @@ endif()
 # Installed as plain files, because stripping would remove DuckDB's trailer.
 install(PROGRAMS $<TARGET_FILE:_native> $<TARGET_FILE:qres_duckdb>
                  $<TARGET_FILE:qres_duckdb_stable> DESTINATION qres)
-if(SKBUILD)
-  install(PROGRAMS ${command} DESTINATION ${SKBUILD_SCRIPTS_DIR})
-  # QRES_NOTICES has the licences of the toolchain's static libraries.
-  install(FILES ${tree}/LICENSE ${QRES_NOTICES}
-          DESTINATION ${SKBUILD_METADATA_DIR}/licenses)
+if(NOT SKBUILD)
+  return()
+endif()
+# QRES_NOTICES has the licences of the toolchain's static libraries.
+install(FILES ${tree}/LICENSE ${QRES_NOTICES}
+        DESTINATION ${SKBUILD_METADATA_DIR}/licenses)
+
+# Installs a program of the tree under a name.
+function(install_program target name directory)
+  if(QRES_REUSE_BUILD)
+    set(file "${PROJECT_BINARY_DIR}/${target}${CMAKE_EXECUTABLE_SUFFIX}")
+    add_custom_command(TARGET programs POST_BUILD VERBATIM
+      COMMAND "${CMAKE_STRIP}" -o "${file}" ${strip_options}
+              "${QRES_REUSE_BUILD}/${target}${CMAKE_EXECUTABLE_SUFFIX}")
+  else()
+    set(file $<TARGET_FILE:${target}>)
+    add_dependencies(programs ${target})
+  endif()
+  install(PROGRAMS "${file}" DESTINATION "${directory}"
+          RENAME ${name}${CMAKE_EXECUTABLE_SUFFIX})
+endfunction()
+
+if(NOT TARGET qres_host_member) # only the file tools
+  install_program(qres qres "${SKBUILD_SCRIPTS_DIR}")
+  return()
 endif()
 
-if(SKBUILD AND TARGET qres_host_member) # the full build
-  if(QRES_REUSE_BUILD)
-    set(recorder ${PROJECT_BINARY_DIR}/qresd)
-    add_custom_target(recorder ALL VERBATIM
-      COMMAND ${CMAKE_STRIP} -o ${recorder} ${QRES_REUSE_BUILD}/qresd)
-    set(peers "${QRES_REUSE_BUILD}/qres-peers")
-  else()
-    set(recorder $<TARGET_FILE:qresd>)
-    set(peers $<TARGET_FILE:qres-peers>)
-    add_dependencies(command qresd)
-  endif()
-  install(PROGRAMS "${peers}" DESTINATION "${SKBUILD_SCRIPTS_DIR}")
-  # It finds its files relative to itself, so they share one directory tree.
-  install(PROGRAMS ${recorder} DESTINATION ${SKBUILD_DATA_DIR}/bin)
-  install(DIRECTORY ${tree}/web/dist/
-          DESTINATION ${SKBUILD_DATA_DIR}/share/qres/dashboard)
-  if(QRES_BUNDLED_LIBRARIES)
-    set_target_properties(qresd PROPERTIES INSTALL_RPATH $ORIGIN/../lib/qres
-                          BUILD_WITH_INSTALL_RPATH ON)
-    install(FILES ${QRES_BUNDLED_LIBRARIES}
-            DESTINATION ${SKBUILD_DATA_DIR}/lib/qres)
-  endif()
+# These find their files relative to themselves, so they share a directory tree.
+set(bin "${SKBUILD_DATA_DIR}/bin")
+install(DIRECTORY "${tree}/web/dist/"
+        DESTINATION "${SKBUILD_DATA_DIR}/share/qres/dashboard")
+install_program(qres-peers qres-peers "${bin}")
+
+# A release wheel, and that of the tests, has one program with two names. With
+# the system's shared libraries, qres would load four more at every start. So a
+# wheel that pip builds for this machine, whose size does not matter, has two.
+if(QRES_TWO_NAMES OR EXISTS "${QRES_REUSE_BUILD}/qres_two_names")
+  install_program(qres_two_names qres "${bin}")
+  install_program(qresd_launcher qresd "${bin}")
+else()
+  install_program(qres qres "${bin}")
+  install_program(qresd qresd "${bin}")
 endif()

@@ -39,6 +39,8 @@ class Installation:
         self.bin, self.emulator = python.parent, emulator
 
     def command(self, name: str, *words: str | Path) -> list[str | Path]:
+        if self.emulator and name == "qresd":  # its launcher would leave the emulator
+            return [*self.emulator, "-0", name, self.bin / "qres", *words]
         return [*self.emulator, self.bin / name, *words]
 
 

@@ -1,6 +1,6 @@
 # CMakeLists.txt: the world with a tiny program in it, and the checks of runs.
 if(NOT TARGET qres_simulator OR NOT CMOCKA_LIBRARY)
-  message(STATUS "no cmocka: no tests of the simulator")
+  message(STATUS "no simulator or no cmocka: no tests of it")
   return()
 endif()
 

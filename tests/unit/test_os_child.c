@@ -302,14 +302,16 @@ static void runs_without_a_loop(void **state) {
     assert_int_equal(uv_pipe(ends, 0, 0), 0);
     assert_int_equal(write(ends[1], "input", 5), 5);
     assert_int_equal(close(ends[1]), 0);
-    assert_int_equal(child_run("/bin/sh", copy, ends[0], output, 8), 5);
+    assert_int_equal(child_run("/bin/sh", "sh", copy, ends[0], output, 8), 5);
     assert_memory_equal(output, "input", 5);
     assert_int_equal(close(ends[0]), 0);
-    assert_int_equal(
-        child_run(own_path, (const char *[]){"raise", NULL}, -1, output, 8), 8);
+    assert_int_equal(child_run(own_path, own_path,
+                               (const char *[]){"raise", NULL}, -1, output, 8),
+                     8);
     assert_memory_equal(output, "survived", 8);
     /* Some systems report this by an exit status only. */
-    assert_true(child_run("/no/such/program", copy, -1, output, 8) <= 0);
+    assert_true(child_run("/no/such/program", "program", copy, -1, output, 8) <=
+                0);
     assert_int_equal(waitpid(-1, NULL, WNOHANG), -1); /* all were reaped */
 }
 

@@ -13,7 +13,10 @@ endif()
 set(tests ${CMAKE_CURRENT_SOURCE_DIR})
 set(compat ${PROJECT_SOURCE_DIR}/tests/compat)
 set(venv ${PROJECT_BINARY_DIR}/python)
-qres_test(python.wheel GROUP python NEEDS qresd
+if(TARGET qres_two_names)
+  set(two_names qres_two_names)
+endif()
+qres_test(python.wheel GROUP python NEEDS ${two_names}
   COMMAND ${tests}/install_wheel.sh
   ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR} ${venv})
 set_tests_properties(python.wheel PROPERTIES FIXTURES_SETUP wheel)
@@ -28,7 +31,7 @@ endfunction()
 qres_test(python.sdist GROUP packages COMMAND ${tests}/run_installed.sh ${venv}
   ${PROJECT_SOURCE_DIR}/tests/portability/test_release.py sdist)
 set_tests_properties(python.sdist PROPERTIES FIXTURES_REQUIRED wheel)
-python_test(wheel_size ${tests}/wheel_size.py)
+python_test(wheel_size ${tests}/wheel_size.py $<TARGET_FILE:qres>)
 python_test(first_training ${tests}/first_training.py)
 python_test(manual ${PROJECT_SOURCE_DIR}/tests/docs/python_blocks.py
   ${PROJECT_SOURCE_DIR})

@@ -62,6 +62,7 @@ struct child_result {
 struct child_config {
     struct uv_loop_s *loop;
     const char *program;          /* searched for in PATH if it has no slash */
+    const char *name;             /* its argv[0]; NULL: `program` */
     const char *subcommand;       /* the first argument; or NULL */
     const char *const *arguments; /* the others, followed by NULL */
     const char *const *variables; /* optional: "NAME=VALUE" to add, likewise */
@@ -124,14 +125,16 @@ void child_bind_to_parent(void);
  * are blocked, so that a Ctrl-C meant for the caller does not interrupt it.
  *
  *   program    in              a path
+ *   name       in              its argv[0]
  *   arguments  in              followed by NULL
  *   input      in              a descriptor for its standard input; or -1
  *   output     out  [size]     the start of its standard output
  *
  * Returns the number of bytes in `output`, or an error if it did not start.
  */
-ssize_t child_run(const char *program, const char *const *arguments, int input,
-                  void *output, size_t size);
+ssize_t child_run(const char *program, const char *name,
+                  const char *const *arguments, int input, void *output,
+                  size_t size);
 
 /* ==== Directory owner (directory_owner.c) ================================= */
 

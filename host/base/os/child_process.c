@@ -162,9 +162,9 @@ static int spawn(struct child *child, int stream, int fd) {
     streams[stream].data.fd = fd;
     (void)snprintf(parent, sizeof parent, PARENT_VARIABLE "=%ld",
                    (long)getpid());
-    options.args = prepend(config->program,
-                           (const char *const[]){config->subcommand, NULL},
-                           config->arguments);
+    options.args = prepend(
+        config->name != NULL ? config->name : config->program,
+        (const char *const[]){config->subcommand, NULL}, config->arguments);
     options.env = prepend(config->ends_with_parent ? parent : NULL,
                           config->variables, (const char *const *)environ);
     if (options.args != NULL && options.env != NULL) {
@@ -352,9 +352,9 @@ void child_bind_to_parent(void) {
 /* ---- children without a loop -------------------------------------------- */
 
 /* uv_spawn() requires a loop, and unblocks all signals. */
-static int spawn_blocked(pid_t *pid, const char *program,
+static int spawn_blocked(pid_t *pid, const char *program, const char *name,
                          const char *const *arguments, int input, int output) {
-    char **words = prepend(program, NULL, arguments);
+    char **words = prepend(name, NULL, arguments);
     posix_spawn_file_actions_t files;
     sigset_t all;
     sigset_t before;
@@ -378,8 +378,9 @@ static int spawn_blocked(pid_t *pid, const char *program,
     return error;
 }
 
-ssize_t child_run(const char *program, const char *const *arguments, int input,
-                  void *output, size_t size) {
+ssize_t child_run(const char *program, const char *name,
+                  const char *const *arguments, int input, void *output,
+                  size_t size) {
     size_t total = 0;
     pid_t pid;
     int ends[2];
@@ -388,7 +389,7 @@ ssize_t child_run(const char *program, const char *const *arguments, int input,
     if (error != 0) {
         return error;
     }
-    error = spawn_blocked(&pid, program, arguments, input, ends[1]);
+    error = spawn_blocked(&pid, program, name, arguments, input, ends[1]);
     (void)close(ends[1]);
     while (error == 0 && total < size) {
         ssize_t got = read(ends[0], (char *)output + total, size - total);

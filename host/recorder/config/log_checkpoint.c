@@ -379,7 +379,8 @@ static void run_apart(const char *const *arguments, int tail,
     ssize_t got = own_program(program);
 
     if (got == 0) {
-        got = child_run(program, arguments, tail, report, sizeof *report);
+        got = child_run(program, OWN_PROGRAM_NAME, arguments, tail, report,
+                        sizeof *report);
     }
     if (got == (ssize_t)sizeof *report) {
         return;

@@ -37,6 +37,7 @@ int own_program_start(struct child **handle, struct child_config config) {
     int error = own_program(path);
 
     config.program = path;
+    config.name = OWN_PROGRAM_NAME;
     return error != 0 ? error : child_start(handle, &config);
 }
 

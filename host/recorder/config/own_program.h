@@ -9,6 +9,8 @@
 #include "base_os.h"
 
 #define OWN_PROGRAM_SIZE 4096
+/* The argv[0] of children. In a wheel, the same file is also qres. */
+#define OWN_PROGRAM_NAME "qresd"
 
 /*
  * Where it can be run from: the very same program, also where an upgrade has
