@@ -213,14 +213,6 @@ def of_python(python):
                           check=True).stdout.splitlines()
 
 
-def has_all_programs(build):
-    """Whether it has qres-sim, and qresd with swarms, HTTP, MQTT and forwarding."""
-    cache = (build / "CMakeCache.txt").read_text()
-    return (all((build / name).exists() for name in ("qresd", "qres-sim"))
-            and not re.search(r"(SODIUM|HTTP_PARSER|WSLAY|LIBMD|CURL|ZLIB|MOSQUITTO)"
-                              r"\w*-NOTFOUND", cache))
-
-
 def of_build(build, work):
     import inventory_0_4  # these need the stored files
     import inventory_0_5
@@ -229,17 +221,14 @@ def of_build(build, work):
 
     keys = inventory_commands.keys
     qres, sim = build / "qres", build / "qres-sim"
-    parts = [options(qres), exit_codes(qres, work), reports(qres, work, keys),
-             inventory_sources.npm(ROOT, fields),
-             inventory_sources.openapi(ROOT), inventory_manual.reference_tables(ROOT)]
-    if sim.exists():
-        parts += [options(sim), simulation(sim, work, keys)]
-    if has_all_programs(build):
-        parts += [inventory_commands.offered(build, work),
-                  inventory_0_4.offered(build, work),
-                  inventory_0_5.offered(build, work),
-                  inventory_0_6.offered(build, work)]
-    return parts
+    return [options(qres), exit_codes(qres, work), reports(qres, work, keys),
+            inventory_sources.npm(ROOT, fields),
+            inventory_sources.openapi(ROOT), inventory_manual.reference_tables(ROOT),
+            options(sim), simulation(sim, work, keys),
+            inventory_commands.offered(build, work),
+            inventory_0_4.offered(build, work),
+            inventory_0_5.offered(build, work),
+            inventory_0_6.offered(build, work)]
 
 
 def offered(build):
@@ -256,17 +245,8 @@ def offered(build):
 
 def asked(lines, build):
     """The lines that this build, or none, can have."""
-    kinds = ["macro|function|inline|type|field|value",
+    kinds = [r"(?!python |size )\w+" if build else "macro|function|inline|type|field|value",
              "size " + re.escape(inventory_sources.soversion(ROOT))]
-    if build:
-        kinds.append("npm|openapi|manual|exit|"
-                     "(command|action|option|choice|json|column) qres")
-    if build and (build / "qres-sim").exists():
-        kinds.append("scenario|shelf|"
-                     "(command|action|option|choice|json|column) qres-sim")
-    if build and has_all_programs(build):
-        kinds.append("call|report|attack|setting|http|metric|influxql|"
-                     "notification|variable")
     return set(filter(re.compile(f"({'|'.join(kinds)}) ").match, lines))
 
 
@@ -289,8 +269,8 @@ def main():
     build = pathlib.Path(rest[0]).resolve() if rest else None
     lines = LIST.read_text().splitlines()
     old, new = set(), set()
-    if action == "add" and not (build and has_all_programs(build)):
-        raise SystemExit("adding needs a build with all programs")
+    if action == "add" and not build:
+        raise SystemExit("adding needs a build")
     if action != "python":
         old, new = asked(lines, build), offered(build)
     if action != "check":

@@ -13,10 +13,8 @@ qres_test(previous.manual GROUP previous COMMAND ${run} manual)
 qres_test(previous.python GROUP previous COMMAND ${run} python)
 set_tests_properties(previous.manual previous.python
   PROPERTIES FIXTURES_REQUIRED wheel)
-if(TARGET qresd)
-  qres_test(previous.swarm_upgrade GROUP previous COMMAND ${Python3_EXECUTABLE}
-    ${CMAKE_CURRENT_SOURCE_DIR}/test_rolling_upgrade.py ${PROJECT_BINARY_DIR})
-endif()
+qres_test(previous.swarm_upgrade GROUP previous COMMAND ${Python3_EXECUTABLE}
+  ${CMAKE_CURRENT_SOURCE_DIR}/test_rolling_upgrade.py ${PROJECT_BINARY_DIR})
 
 qres_test(check.previous_rules GROUP lint LABELS check
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_comparison.py)
