@@ -245,7 +245,8 @@ def offered(build):
 
 def asked(lines, build):
     """The lines that this build, or none, can have."""
-    kinds = [r"(?!python |size )\w+" if build else "macro|function|inline|type|field|value",
+    of_headers = "macro|function|inline|type|field|value"
+    kinds = [r"(?!python |size )\w+" if build else of_headers,
              "size " + re.escape(inventory_sources.soversion(ROOT))]
     return set(filter(re.compile(f"({'|'.join(kinds)}) ").match, lines))
 
