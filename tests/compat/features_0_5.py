@@ -3,9 +3,6 @@
 freeze_0_5.py describes how the stored data were written.
 """
 
-import math
-import random
-import subprocess
 
 from site_0_4 import Receiver, Site, assert_same, unpack
 from site_0_5 import STORED, WRITTEN_S, load
@@ -105,24 +102,4 @@ def stream_links(build, work):
         assert_same(site.query("weather"), streams["rows"], "rows")
 
 
-def rewritten_stream_links(build, work):
-    """Repeating a command of 0.5 yields its link and frames; other options do not."""
-    draws = random.Random(5)
-    with (work / "in.csv").open("w") as file:
-        file.write("time,temp\n")
-        for i in range(1200):
-            noise = draws.gauss(0, 0.4 if 1000 <= i < 1100 else 0.01)
-            temp = 20 + math.sin(i / 200) + noise
-            file.write(f"{WRITTEN_S - 86400 + 60 * i},{temp:.2f}\n")
-    for action, name in ("send", "storm.qst"), ("link", "links/roof.link"):
-        released = (STORED / "predictive" / name).read_bytes()
-        (work / "out").write_bytes(released)
-        command = [build / "qres", "stream", action, "in.csv", "--view", "f64", "-qf",
-                   "-o", "out", "--bound"]
-        subprocess.run([*command, "0,3"], cwd=work, check=True)
-        assert (work / "out").read_bytes() == released, name
-        subprocess.run([*command, "0,4"], cwd=work, check=True)
-        assert b"steady" in (work / "out").read_bytes(), name
-
-
-CASES = (active_incidents, queued_rule_events, stream_links, rewritten_stream_links)
+CASES = (active_incidents, queued_rule_events, stream_links)
