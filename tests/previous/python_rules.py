@@ -21,6 +21,7 @@ from pathlib import Path
 
 DIFFERENCE = "# difference: "
 NEW_NOTICE = "# a Notice has new wording"
+RAISED_NOTICE = r"except \S*Notice|assertRaises\w*\(\S*Notice|raises\(Exception"
 executions, unequal, expected_notices = Counter(), [], []
 
 
@@ -59,7 +60,7 @@ class Assertions(ast.NodeTransformer):
         return self.generic_visit(node)
 
     def visit_FunctionDef(self, node):
-        if re.search(r"except \S*Notice|raises\(Exception", ast.unparse(node)):
+        if re.search(RAISED_NOTICE, ast.unparse(node)):
             node.body = [within(call("raising_notices"), node.body)]
         return self.generic_visit(node)
 
