@@ -514,7 +514,8 @@ void fleet_write(struct node_host *host, uint64_t stamp, struct json *json) {
     json_count(json, "unknown", counts.regimes[FLEET_UNKNOWN]);
     json_count(json, "silent", counts.silent);
     json_count(json, "stamp",
-               changed == listed ? view->stamp : list[listed - 1]->stamp);
+               changed <= FLEET_LISTED ? view->stamp
+                                       : list[FLEET_LISTED - 1]->stamp);
     json_count(json, "left", changed - listed);
     json_bool(json, "is_gathering",
               census_state(&host->fleet.census, link_udp_now()) ==

@@ -143,7 +143,7 @@ static bool is_systemd_credential(const char *path) {
 void single_release_copy(const struct node_host *host) {
     const char *path = STATE_PATH("%s.release", host->join_path);
     const char *name = platform_base_name(path);
-    struct release_copies copies;
+    struct release_copies copies = {0};
     bool is_copied = false;
 
     list_release_copies(host, &copies);
@@ -297,7 +297,7 @@ bool single_release_recover(struct node_host *host) {
     const char *path = STATE_PATH("%s/release", host->folder);
     bool is_charged = budget->made > budget->missing;
     bool is_stored = is_charged && read_release(host, path);
-    struct release_copies copies;
+    struct release_copies copies = {0};
     const char *copy;
     bool is_found;
 
