@@ -11,6 +11,7 @@
 #include "file_library_private.h"
 #include "files_rows.h"
 #include "native_only.h"
+#include "number_format.h"
 #include "number_text.h"
 #include "open_file.h"
 #include "table_batch.h"
@@ -69,6 +70,16 @@ bool files_rows_needs_texts(const struct qres_rows *rows, uint32_t index) {
         selection_is_combined(&rows->printer, rows->printer.chosen[index]));
 }
 
+/* Equals strtod(), but is faster for decimals, above all with wasi-libc. */
+static double parse_real(const char *text) {
+    struct qres_cell cell = qres_cell_of(text);
+    struct qres_number number;
+
+    return qres_number_scan(&number, cell.text, cell.size, '.')
+               ? qres_real_value(&number, cell)
+               : strtod(text, NULL);
+}
+
 /* Returns false if the value is null although the cell has content. */
 static bool parse_stored_cell(const struct qres_rows *rows, uint32_t index,
                               struct qres_cell cell,
@@ -106,7 +117,7 @@ static bool parse_stored_cell(const struct qres_rows *rows, uint32_t index,
     *value = kind == QRES_I64
                  ? value_of_integer(strtoll(number, NULL, 10))
                  : (struct series_value){.type = SERIES_FLOAT,
-                                         .real = strtod(number, NULL)};
+                                         .real = parse_real(number)};
     return true;
 }
 
