@@ -80,15 +80,13 @@ endfunction()
 
 # All code is compiled for size, except the mixing model, which would take a
 # third longer, and the vector kernels, whose loops must be unrolled to keep
-# their state in registers. The decoder compiles the mixing model again.
+# their state in registers.
 set(small -Oz ${bitcode} -fmerge-all-constants)
 file(GLOB sources CONFIGURE_DEPENDS ${root}/core/*/*.c)
 list(FILTER sources EXCLUDE REGEX "/logistic\\.c$")
-set(decoding "/core/(base|bits|codec|file|fix|front|grid|hash|lanes|model|\
-quick|range|residual|transform)/[a-z_0-9]+\\.c$")
 set(mixing "/core/mix/[a-z_0-9]+\\.c$")
 set(kernel "/(lanes_(predict|take|words)|quick_vector)\\.c$")
-foreach(part kernel decoding mixing)
+foreach(part kernel mixing)
   set(${part}_sources ${sources})
   list(FILTER ${part}_sources INCLUDE REGEX ${${part}})
   list(FILTER sources EXCLUDE REGEX ${${part}})
@@ -98,10 +96,8 @@ add_wasm_objects(mixing_objects core ${mixing_sources})
 set(optimise -Os -flto)
 add_wasm_objects(kernel_objects core ${kernel_sources})
 set(optimise ${small})
-add_wasm_objects(small_objects core ${decoding_sources})
-list(APPEND small_objects ${kernel_objects})
 add_wasm_objects(core_objects core ${sources})
-list(PREPEND core_objects ${small_objects} ${mixing_objects})
+list(PREPEND core_objects ${kernel_objects} ${mixing_objects})
 set(optimise -Oz) # without LTO, which could fill the tables at link time
 add_wasm_objects(table_objects port port/computed_tables.c)
 # Without LTO: code generation adds calls of these functions.
@@ -133,37 +129,7 @@ set(smaller --low-memory-unused -ocimfs=40 --flatten --rereloop -Oz --dealign -O
 add_wasm_program(program qres LAST -inline-threshold=-14700 OVERRIDE ${override}
   BITCODE ${module_objects} ${host_objects} ${core_objects})
 add_wasm_module(qres ${program} ${table_objects} ${port_objects})
-
-# Columns alone, for pages that only show files. The little that it needs of a C
-# library is its own, and what threads and large tables would do is left out.
-file(GLOB sources CONFIGURE_DEPENDS decoder/*.c)
-set(flags_before ${wasm_flags})
-list(APPEND wasm_flags -I${CMAKE_CURRENT_SOURCE_DIR}/decoder
-  -DQRES_WITHOUT_THREES -DWITH_ENCODER=0)
-add_wasm_objects(mixing_objects decoder ${mixing_sources}
-  ${root}/core/transform/symbol_coder.c)
-list(FILTER small_objects EXCLUDE REGEX "/symbol_coder\\.o$")
-list(FILTER sources EXCLUDE REGEX "/decoder_prior\\.c$")
-add_wasm_objects(override decoder decoder/decoder_prior.c)
-add_wasm_objects(decoder_objects decoder ${sources}
-  ${host_directory_shape}/column_cells.c ${host_directory_shape}/column_slots.c
-  ${host_directory_codec}/table_decoder.c)
-set(optimise -Oz -fno-builtin) # without LTO, as above
-add_wasm_objects(decoder_tables decoder port/computed_tables.c)
-set(decoder_rooms ${host_objects} ${small_objects} ${mixing_objects})
-list(FILTER decoder_rooms EXCLUDE REGEX "/(batch_cast|cell_writer|\
-column_cells|column_slots|fault|input|json_rows|no_files|pipeline|result|\
-table_decoder|text_pipeline|threads)\\.o$")
-set(WASM_LIBC "")
-list(TRANSFORM smaller REPLACE "^-ocimfs=.*" -ocimfs=100)
-list(APPEND smaller --flatten --local-cse --rereloop -Oz -Oz --converge)
-add_wasm_program(program qres-decoder
-  FIRST -inline-threshold=-5 LAST -inline-threshold=-15 OVERRIDE ${override}
-  BITCODE ${decoder_objects} ${decoder_rooms})
-add_wasm_module(qres-decoder ${program} ${decoder_tables} ${port_objects})
 set(smaller)
-unset(WASM_LIBC) # that of the cache again
-set(wasm_flags ${flags_before})
 
 # The simulator is a module of its own: few pages need both.
 if(TARGET qres_simulator)

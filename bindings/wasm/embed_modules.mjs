@@ -11,7 +11,7 @@ import { join } from "node:path";
 /* Entry point, its loading function, the parameters before `source`, module. */
 const ENTRIES = [
   ["qres", "load", "", "qres"],
-  ["decoder", "load", "", "qres-decoder"],
+  ["decoder", "load", "", "qres"],
   ["simulation", "loadSimulator", "", "qres-sim"],
   ["remote", "connect", "worker, ", "qres"],
   ["remote_simulation", "connectSimulator", "worker, ", "qres-sim"],

@@ -22,11 +22,6 @@
  */
 #include "mixing.h"
 
-/* 0 in the WebAssembly decoder, which never calls qres_mix_encode(). */
-#ifndef WITH_ENCODER
-#define WITH_ENCODER 1
-#endif
-
 #include <string.h>
 
 #define NEIGHBOURS 8
@@ -128,7 +123,7 @@ static unsigned decide(struct qres_mix *mix, uint32_t node, uint32_t member,
     mixer->knots[1] =
         mixer->refine[1][mix_hash((uint32_t)mix->last, node) % REFINE_CONTEXTS];
     qres_mixer_predict(mixer);
-    if (WITH_ENCODER && mix->out != NULL) {
+    if (mix->out != NULL) {
         qres_range_put_fine(mix->out, mixer->probability, bit);
     } else {
         bit = qres_range_get_fine(mix->in, mixer->probability);
@@ -268,7 +263,7 @@ static uint64_t walk_bits(struct qres_mix *mix, const struct mix_side *side,
         path = 2 * path + bit;
         root = depth % 3 == 2 ? path : root;
     }
-    if (WITH_ENCODER && mix->out != NULL) {
+    if (mix->out != NULL) {
         qres_range_put_bits(mix->out, size, left);
         return size;
     }

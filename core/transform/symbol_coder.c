@@ -165,7 +165,7 @@ static uint64_t code_difference(struct symbol_coder *coder, int64_t actual) {
     unsigned raw = rest > precision ? rest - precision : 0;
     uint64_t high = code_tree(coder, 2 * rest + sign, size >> raw, rest - raw);
 
-    if (WITH_ENCODER && coder->out != NULL) {
+    if (coder->out != NULL) {
         qres_range_put_bits(coder->out, size, raw);
     } else {
         size = high << raw | qres_range_get_bits(coder->in, raw);
@@ -371,7 +371,7 @@ void qres_symbols_begin(const struct sequence *sequence,
 size_t qres_symbols_code(void *work, size_t start, size_t end) {
     struct symbol_coder *coder = work;
     const struct sequence *sequence = coder->sequence;
-    const struct qres_range_encoder *out = WITH_ENCODER ? coder->out : NULL;
+    const struct qres_range_encoder *out = coder->out;
 
     for (size_t i = start; i < end && (out == NULL || out->error == QRES_OK);
          i++) {

@@ -8,11 +8,6 @@
 
 #include "sequence.h"
 
-/* 0 in the WebAssembly decoder, which never passes an encoder. */
-#ifndef WITH_ENCODER
-#define WITH_ENCODER 1
-#endif
-
 #define CONTEXT_COUNT     8
 #define OWN_CONTEXT_COUNT 5 /* without operands */
 #define GUESSER_COUNT     5
@@ -91,7 +86,7 @@ static inline int16_t code_mixed(struct symbol_coder *coder, int32_t sum,
                                  unsigned *bit) {
     uint32_t chance = qres_logistic_squash(qres_asr32(sum, 12));
 
-    if (WITH_ENCODER && coder->out != NULL) {
+    if (coder->out != NULL) {
         qres_range_put_even_at(coder->out, chance, *bit);
     } else {
         *bit = qres_range_get_even_at(coder->in, chance);

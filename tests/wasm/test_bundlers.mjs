@@ -169,7 +169,7 @@ const CASES = {
     await webpack("packed", "./page.js");
     assert.deepEqual(await inBrowser("packed/main.js", ""), WITH_WORKERS);
     const files = fs.readdirSync(join(project, "packed"));
-    assert.equal(files.filter((name) => name.endsWith(".wasm")).length, 3);
+    assert.equal(files.filter((name) => name.endsWith(".wasm")).length, 2);
     assert.ok(files.every((name) => name.endsWith(".wasm") || sizeOf(`packed/${name}`) < 50000));
   },
 };

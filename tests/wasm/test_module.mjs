@@ -21,6 +21,10 @@ function check(name, holds, found = "") {
   console.log(`${holds ? "ok" : "not ok"} ${count} - ${name}${holds ? "" : `: ${found}`}`);
 }
 
+async function instantiate(name) {
+  return (await WebAssembly.instantiate(readFileSync(join(folder, `${name}.wasm`)))).instance.exports;
+}
+
 /** Its exports, and the bytes that it takes on a page: gzip -9. */
 async function open(name, sizeMax) {
   const bytes = readFileSync(join(folder, `${name}.wasm`));
@@ -29,7 +33,7 @@ async function open(name, sizeMax) {
 
   check(`${name}: at most ${sizeMax} bytes`, size <= sizeMax, size);
   check(`${name}: imports nothing`, WebAssembly.Module.imports(module).length === 0);
-  return (await WebAssembly.instantiate(module, {})).exports;
+  return instantiate(name);
 }
 
 const put = (module, bytes) => {
@@ -88,157 +92,80 @@ readReleased("qres", (bytes, suffix) => {
   return text;
 });
 
-/** What the decoder reads of a file, column by column, beside the whole module. */
-function compareColumns(decoder, bytes, found) {
-  const small = decoder.open(put(decoder, bytes), bytes.length);
-  const whole = qres.open(put(qres, Buffer.from("file\0")), put(qres, bytes), bytes.length);
-  const columns = qres.columns(whole);
+const openTable = (bytes) =>
+  qres.open(put(qres, Buffer.from("file\0")), put(qres, bytes), bytes.length);
 
-  if (small === 0 || decoder.columns(small) !== columns) {
-    found.differs += columns;
-    return;
-  }
-  for (let i = 0; i < columns; i++) {
-    found[compareColumn(decoder, small, whole, i)]++;
-  }
-  found[compareText(decoder, small, whole)]++;
-  decoder.close(small);
-  qres.close(whole);
+/** A column of a text table, or the error. */
+function readColumn(cells) {
+  const table = openTable(Buffer.from(`n,value\n${cells.map((cell, i) => `${i},${cell}\n`).join("")}`));
+  const at = table && qres.numbers(table, 1);
+  const values = at === 0 ? [string(qres, qres.error())] : [...new Float64Array(qres.memory.buffer, at, cells.length)];
+
+  qres.close(table);
+  return values;
 }
 
-const refuses = (decoder) =>
-  string(decoder, decoder.error()).endsWith("use the full module, qres.wasm");
+/* JavaScript rounds decimals correctly, as the module and its C library must. */
+const random = (i) => Math.sin(i + 1) * 10 ** ((i % 600) - 300);
+const NUMBERS = {
+  "17 digits": Array.from({ length: 1200 }, (_, i) => random(i).toPrecision(17)),
+  "25 digits": Array.from({ length: 1200 }, (_, i) => random(i).toPrecision(25)),
+  "varying decimals": Array.from({ length: 1200 }, (_, i) => Math.sin(i).toFixed(i % 21)),
+  "float32 values": Array.from({ length: 1200 }, (_, i) => Math.fround(Math.sin(i)).toPrecision(9)),
+  "extreme values": ["4.9e-324", "2.2250738585072011e-308", "1.7976931348623157e308", "1e23", "-0.0", "9007199254740993.0"],
+};
 
-function compareText(decoder, small, whole) {
-  if (decoder.text(small) !== 0) {
-    return refuses(decoder) ? "noText" : "differs";
-  }
-  qres.text(whole);
-  const text = Buffer.from(decoder.memory.buffer, decoder.bytes(), decoder.bytes_size());
-  const there = Buffer.from(qres.memory.buffer, qres.bytes(), qres.bytes_size());
+for (const [name, cells] of Object.entries(NUMBERS)) {
+  const values = readColumn(cells);
+  const wrong = cells.findIndex((cell, i) => !Object.is(values[i], Number(cell)));
 
-  return text.equals(there) ? "text" : "differs";
+  check(`qres: rounds ${name} correctly`, wrong < 0, `${cells[wrong]} became ${values[wrong]}`);
 }
 
-/** KINDS of qres.ts as those of decoder.ts. */
-const kindOf = (kind) => (kind < 10 ? 0 : kind === 10 ? 2 : 1);
+const jena = readFileSync("web/sample/jena.qres");
 
-function compareColumn(decoder, small, whole, index) {
-  const at = decoder.numbers(small, index);
-  const size = 8 * decoder.rows(small);
+/** Opens, reads and closes a table, and releases all that the calls returned. */
+function readOnce(module, name, bytes) {
+  const table = module.open(name, bytes, jena.length);
+  const values = table && module.numbers(table, 1);
 
-  if (at === 0) {
-    return refuses(decoder) ? "refused" : "differs";
-  }
-  const there = qres.numbers(whole, index);
-  const numbers = Buffer.from(decoder.memory.buffer, at, size);
-  const isSame =
-    numbers.equals(Buffer.from(qres.memory.buffer, there, size)) &&
-    decoder.kind(small, index) === kindOf(qres.kind(whole, index)) &&
-    string(decoder, decoder.name(small, index)) === string(qres, qres.words(whole, index, 0));
-
-  decoder.release(at);
-  qres.release(there);
-  return isSame ? "same" : "differs";
+  module.release(values);
+  module.close(table);
+  return values !== 0;
 }
 
-function checkColumns(name, decoder, files, expected) {
-  const found = { same: 0, refused: 0, text: 0, noText: 0, differs: 0 };
+{
+  const module = await instantiate("qres");
+  const name = put(module, Buffer.from("file\0"));
+  const isRead = () => readOnce(module, name, put(module, jena));
+  const isWarm = isRead() && isRead();
+  const size = module.memory.buffer.byteLength;
 
-  files.forEach((bytes) => {
-    compareColumns(decoder, bytes, found);
-  });
-  check(`qres-decoder: ${name}`, JSON.stringify(found) === expected, JSON.stringify(found));
-}
-
-/** Columns that are spelled in many ways, and a row that is cut otherwise. */
-function makeTable() {
-  const day = (i) => new Date(1.7e12 + 6e7 * i).toISOString();
-  const columns = {
-    far: (i) => `${1500 + i}-01-01 00:00:00`,
-    iso: day,
-    epoch: (i) => 1766300000 + 60 * i,
-    date: (i) => day(i).slice(0, 10).replaceAll("-", ""),
-    gaps: (i) => (i % 5 ? (i / 10).toFixed(1) : "NA"),
-    zero: (i) => (i % 3 ? (1 + i / 10).toFixed(1) : "0"),
-    nine: (i) => Math.fround(Math.cos(i) * 50).toPrecision(9),
-    double: (i) => Math.sin(i) * 1e3,
-    energy: (i) => `${(i * 7) % 90} kWh`,
-    label: (i) => String(i).padStart(4, "0"),
-    zone: (i) => day(i).replace(".000Z", i < 390 ? "+01:00" : "+02:00"),
-    quoted: (i) => `"${day(i).slice(0, 19)}"`,
-    slashes: (i) => day(90 * i).replace(/(....)-(..)-(..)T(.....).*/, "$3/$2/$1 $4"),
-    words: (i) => ["on", "off", '"a ""b"""'][i % 3],
-  };
-  const rows = Array.from({ length: 400 }, (_, i) =>
-    Object.values(columns).map((cell) => cell(i)).join(","),
+  check(
+    "qres: the memory of a closed table is reused",
+    isWarm && Array.from({ length: 100 }, isRead).every(Boolean) && module.memory.buffer.byteLength === size,
+    `${size} bytes grew to ${module.memory.buffer.byteLength}`,
   );
-  rows[50] = `${rows[50]}\r`;
-  rows[60] = "# the logger was moved";
-  return compress(`${Object.keys(columns).join(",")}\n${rows.join("\n")}\n`);
+  check(
+    "qres: an impossible allocation fails, and the memory does not grow",
+    module.allocate(2 ** 32 - 16) === 0 && module.memory.buffer.byteLength === size,
+  );
+
+  // The pages are never touched, so the 4 GB cost only address space.
+  const bytes = put(module, jena);
+  const blocks = [];
+
+  for (let wanted = 2 ** 30; wanted >= 4096; wanted /= 2) {
+    for (let at; (at = module.allocate(wanted)) !== 0; ) blocks.push(at);
+  }
+  check(
+    "qres: reports exhausted memory",
+    !readOnce(module, name, bytes) && /memory/.test(string(module, module.error())),
+    string(module, module.error()),
+  );
+  blocks.forEach((at) => module.release(at));
+  check("qres: works again after memory is released", isRead(), string(module, module.error()));
 }
-
-function compress(table) {
-  const text = Buffer.from(table);
-
-  qres.compress(put(qres, Buffer.from("made\0")), put(qres, text), text.length, 0, 0);
-  return Buffer.from(new Uint8Array(qres.memory.buffer, qres.bytes(), qres.bytes_size()));
-}
-
-const decoder = await open("qres-decoder", 86000);
-const frozen = readdirSync(released).flatMap((version) =>
-  [
-    ...readFileSync(join(released, version, "rows.txt"), "utf8").matchAll(
-      /^\w{64} qres decompress (\S+) -o -$/gm,
-    ),
-  ].map(([, path]) => readFileSync(join(released, version, path))),
-);
-
-checkColumns(
-  "columns of released files",
-  decoder,
-  frozen,
-  '{"same":264,"refused":31,"text":30,"noText":69,"differs":0}',
-);
-checkColumns(
-  "columns of many spellings",
-  decoder,
-  [makeTable()],
-  '{"same":10,"refused":4,"text":1,"noText":0,"differs":0}',
-);
-checkColumns(
-  "a mixed text page and an abbreviated schema",
-  decoder,
-  [readFileSync(join(released, "../../golden/1.2/mixed.qres"))],
-  '{"same":40,"refused":0,"text":1,"noText":0,"differs":0}',
-);
-checkColumns(
-  "refuses JSON objects that are stored verbatim",
-  decoder,
-  [compress(`${'{"a": 1, "b": 2}\n'.repeat(300)}{ "a" :3,"b" :4 }\n`)],
-  '{"same":0,"refused":2,"text":0,"noText":1,"differs":0}',
-);
-checkColumns(
-  "skips a truncated JSON object",
-  decoder,
-  [compress(`${'{"a": 1, "b": 2}\n'.repeat(300)}{"a": 3,`)],
-  '{"same":2,"refused":0,"text":0,"noText":1,"differs":0}',
-);
-const damaged = makeTable();
-damaged[damaged.length >> 1] ^= 1;
-check(
-  "qres-decoder: reports damage",
-  decoder.open(put(decoder, damaged), damaged.length) === 0 &&
-    string(decoder, decoder.error()).startsWith("a checksum does not match"),
-  string(decoder, decoder.error()),
-);
-const cut = readFileSync(join(released, readdirSync(released)[0], "rows.txt"));
-check(
-  "qres-decoder: says what is no .qres file",
-  decoder.open(put(decoder, cut), cut.length) === 0 &&
-    string(decoder, decoder.error()) === "not a .qres file",
-  string(decoder, decoder.error()),
-);
 
 const sim = await open("qres-sim", 149200);
 const lend = (text) => put(sim, Buffer.from(`${text}\0`));

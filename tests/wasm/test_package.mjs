@@ -6,7 +6,7 @@
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -16,7 +16,7 @@ import { assertSameBytes, describeError } from "../web/failures.mjs";
 const dist = join(resolve(process.argv[2]), "dist");
 const bring = (name) => import(pathToFileURL(join(dist, name)).href);
 const { load } = await bring("qres.js");
-const decoder = await (await bring("decoder.js")).load(join(dist, "qres-decoder.wasm"));
+const decoder = await (await bring("decoder.js")).load();
 const { loadSimulator } = await bring("simulation.js");
 const qres = await load(join(dist, "qres.wasm"));
 const stations = readFileSync("samples/stations.csv");
@@ -40,7 +40,7 @@ test("text comes back, also from a level by name", () => {
   assertSameBytes(qres.text(file), stations);
 });
 
-test("level quick writes format 1.4, which both modules read", () => {
+test("level quick writes format 1.4, which the decoder reads", () => {
   const file = qres.compress(stations, { level: "quick" });
   const [table, source] = [decoder.open(file), qres.open(stations)];
 
@@ -137,7 +137,7 @@ test("what cannot be opened says why", () => {
   assert.throws(() => qres.compress(stations, { level: "x" }), /invalid level 'x'/);
 });
 
-test("the decoder alone reads the same columns", () => {
+test("the decoder reads the same columns", () => {
   const file = qres.compress(stations);
   const whole = qres.open(file);
   const table = decoder.open(file, "stations.qres");
@@ -174,12 +174,117 @@ test("the decoder has the cells of texts, and the original", () => {
   assert.deepEqual(table.columns.map(({ name }) => name), ["day", "day_2"]);
   assert.deepEqual(table.texts(1), ["Süd", 'a "b"']);
   assert.deepEqual(Buffer.from(table.text()), text);
-  // April or March: only the whole module tries both.
-  assert.throws(() => table.times(), /use the full module, qres\.wasm/);
+  assert.throws(() => table.column(1), /^Error: file: column 'day_2' contains text/);
   table.close();
 });
 
-test("a typed table has its logical types in both modules", () => {
+test("the decoder keeps the text of nulls, and has a string for each row", () => {
+  const rows = Array.from({ length: 60 }, (_, i) => `${i},${i === 1 ? "NA" : `${i}.5`}`);
+  const table = decoder.open(qres.compress(Buffer.from(["n,level", ...rows, "60,1,2,3", ""].join("\n"))));
+  const cells = table.texts(1);
+
+  assert.deepEqual(table.columns[1], { name: "level", kind: "number", logical: "plain", timeUnit: "" });
+  assert.deepEqual([table.rows, cells.length], [61, 61]);
+  assert.deepEqual([...cells.slice(0, 3), cells[60]], ["0.5", "NA", "2.5", ""]);
+  assert.equal(table.times(), null);
+  table.close();
+});
+
+test("the decoder does not open a damaged or truncated file", () => {
+  const file = qres.compress(stations);
+  const damaged = file.slice();
+
+  damaged[file.length >> 1] ^= 1;
+  assert.throws(() => decoder.open(damaged, "a.qres"), /^Error: a\.qres: .*a checksum does not match/);
+  for (const size of [5000, file.length - 1]) {
+    assert.throws(() => decoder.open(file.subarray(0, size), "a.qres"), /^Error: a\.qres: truncated file/);
+  }
+});
+
+/** Compresses a text or an array, and opens the file with the decoder. */
+const decode = (input) => decoder.open(qres.compress(Buffer.from(input)));
+const HOURS = Array.from({ length: 24 }, (_, hour) => hour);
+const twoDigits = (number) => String(number).padStart(2, "0");
+const hourly = (header, row) => [header, ...HOURS.map(row), ""].join("\n");
+const JUNE_13 = HOURS.map((hour) => Date.UTC(2025, 5, 13, hour));
+
+test("the decoder reads times with AM and PM, or with a named zone", () => {
+  const clock = (hour) => `${twoDigits(hour % 12 || 12)}:00:00 ${hour < 12 ? "AM" : "PM"}`;
+  const twelve = decode(hourly("time,level", (hour) => `06/13/2025 ${clock(hour)},${hour}.5`));
+  const zoned = decode(hourly("time,level", (hour) => `2025-06-13 ${twoDigits(hour)}:00:00 CEST,${hour}.5`));
+
+  assert.equal(twelve.columns[0].kind, "time");
+  assert.deepEqual([...twelve.times()], JUNE_13);
+  assert.deepEqual([...twelve.column(0)], JUNE_13);
+  assert.deepEqual([...zoned.times()], JUNE_13.map((time) => time - 2 * 3600000));
+});
+
+test("the decoder reads times from several columns, from numbers and from strings", () => {
+  const split = decode(hourly("Date,Time,level", (hour) => `2025-06-13,${twoDigits(hour)}:00:00,${hour}.5`));
+  const numbers = decode(hourly("year,month,day,hour,level", (hour) => `2025,6,13,${hour},${hour}.5`));
+  const strings = decoder.open(readFileSync("tests/golden/1.2/strings.qres"));
+
+  assert.deepEqual([...split.times()], JUNE_13);
+  assert.deepEqual([...numbers.times()], JUNE_13);
+  assert.ok(strings.columns.every(({ kind }) => kind !== "time"));
+  assert.deepEqual([...strings.times().subarray(0, 2)], [0, 1].map((minute) => Date.UTC(2025, 5, 1, 10, minute)));
+});
+
+test("the decoder reads dates in which no number exceeds 12", () => {
+  const days = [3, 4, 5, 6, 7];
+  const table = decode(`day,level\n${days.map((day) => `${day}/4/2026,${day}.5\n`).join("")}`);
+
+  // Consecutive days in April, rather than one day in each of five months.
+  assert.deepEqual([...table.times()], days.map((day) => Date.UTC(2026, 3, day)));
+});
+
+test("the decoder reads JSON objects that are stored verbatim", () => {
+  const table = decode(`${'{"a": 1, "b": 2}\n'.repeat(300)}{ "a" :3,"b" :4 }\n`);
+
+  assert.deepEqual([...table.column(0)], [...Array(300).fill(1), 3]);
+  assert.deepEqual([...table.column(1)], [...Array(300).fill(2), 4]);
+});
+
+test("the decoder restores JSON, UTF-16, arrays, repeated header rows and short rows", () => {
+  const table = hourly("n,place,level", (hour) => `${hour},Süd,${hour}.5`);
+  const header = "{'descr': '<f8', 'fortran_order': False, 'shape': (24,), }".padEnd(117);
+  const inputs = [
+    HOURS.map((hour) => `{"n": ${hour}, "level": ${hour}.5}\n`).join(""),
+    Buffer.from(`\ufeff${table}`, "utf16le"),
+    Buffer.concat([Buffer.from(`\x93NUMPY\x01\0v\0${header}\n`, "latin1"), Buffer.from(Float64Array.from(HOURS).buffer)]),
+    table.repeat(20),
+    hourly("n,place,level", (hour) => (hour % 3 ? `${hour},Süd,${hour}.5` : `${hour},Süd`)),
+  ];
+
+  for (const input of inputs) {
+    assertSameBytes(decode(input).text(), Buffer.from(input));
+  }
+  assert.equal(decode(inputs[1]).texts(1)[0], "Süd");
+});
+
+test("the decoder reads every typed table as the full interface does", () => {
+  const directory = mkdtempSync(join(tmpdir(), "qres-package-"));
+
+  execFileSync(process.argv[3], { cwd: directory });
+  const files = readdirSync(directory).map((name) => readFileSync(join(directory, name)));
+
+  rmSync(directory, { recursive: true });
+  assert.ok(files.length > 0);
+  for (const file of files) {
+    const [whole, table] = [qres.open(file), decoder.open(file)];
+
+    whole.columns.forEach(({ name, kind, logical, timeUnit }, i) => {
+      const simple = { time: "time", text: "other" }[kind] ?? "number";
+
+      assert.deepEqual(table.columns[i], { name, kind: simple, logical, timeUnit });
+      assert.deepEqual(table.texts(i), whole.texts(i).map((cell) => cell ?? ""));
+    });
+    whole.close();
+    table.close();
+  }
+});
+
+test("a typed table has its logical types in both interfaces", () => {
   const directory = mkdtempSync(join(tmpdir(), "qres-package-"));
 
   execFileSync(process.argv[3], { cwd: directory });
@@ -212,7 +317,7 @@ test("a typed table has its logical types in both modules", () => {
   }
 });
 
-test("the cells of a text table are strings in the whole module too", () => {
+test("the cells of a text table are strings in the full interface too", () => {
   const table = qres.open(Buffer.from('n,word\n1.50,"a ""b"""\n,x\n2.25,y\n'));
 
   assert.equal(table.columns[0].logical, "plain");

@@ -1,5 +1,5 @@
 /*
- * test_typed.mjs: both modules read typed tables as `qres cat` does.
+ * test_typed.mjs: the module reads typed tables as `qres cat` does.
  *
  * Tests: wasm. Usage: node test_typed.mjs BUILD, the build directory.
  */
@@ -19,7 +19,6 @@ const load = async (name) =>
   (await WebAssembly.instantiate(readFileSync(join(build, "bindings/wasm", name)))).instance
     .exports;
 const whole = await load("qres.wasm");
-const decoder = await load("qres-decoder.wasm");
 let count = 0;
 
 process.on("exit", () => rmSync(directory, { recursive: true }));
@@ -53,9 +52,9 @@ function found(module, at) {
 
 function open(module, name) {
   const bytes = readFileSync(join(directory, name));
-  const label = module === whole ? [put(whole, Buffer.from(`${name}\0`))] : [];
+  const label = put(module, Buffer.from(`${name}\0`));
 
-  return found(module, module.open(...label, put(module, bytes), bytes.length));
+  return found(module, module.open(label, put(module, bytes), bytes.length));
 }
 
 function numbers(module, table, column) {
@@ -76,15 +75,6 @@ function strings(at) {
 
   return Array.from(heap(whole, marks, rows), (mark, row) =>
     mark ? heap(whole, bytes).toString("utf8", ends[2 * row], ends[2 * row + 2]) : null,
-  );
-}
-
-function decoderTexts(table, column) {
-  const rows = decoder.texts(table, column);
-  const ends = words(decoder, decoder.ends(), rows);
-
-  return Array.from(ends, (end, row) =>
-    heap(decoder, decoder.bytes()).toString("utf8", ends[row - 1] ?? 0, end),
   );
 }
 
@@ -119,7 +109,7 @@ function numberOf(cell, kind, logical) {
 /** Zeros at the end of a second depend on the other rows of a batch. */
 const trimmed = (cell) => cell?.replace(/(:\d\d)\.(\d*?)0*(?=$|[Z+])/, "$1.$2").replace(/\.(?=$|[Z+])/, "");
 
-function compareColumn(table, small, column, cells) {
+function compareColumn(table, column, cells) {
   const kind = whole.kind(table, column);
   const logical = whole.logical(table, column, 0);
   const texts = strings(whole.texts(table, column));
@@ -127,13 +117,9 @@ function compareColumn(table, small, column, cells) {
     logical === BINARY && cell !== null ? `0x${Buffer.from(cell).toString("hex")}` : cell;
 
   assert.deepEqual(texts.map(printed).map(trimmed), cells.map(trimmed));
-  assert.deepEqual(decoderTexts(small, column), texts.map((cell) => cell ?? ""));
-  assert.equal(decoder.logical(small, column), logical + 16 * whole.logical(table, column, 1));
-  assert.equal(decoder.kind(small, column), kind < TEXT ? 0 : kind === TEXT ? 2 : 1);
   if (kind !== TEXT) {
     const values = numbers(whole, table, column);
 
-    assert.deepEqual(numbers(decoder, small, column), values);
     assert.deepEqual(
       kind >= TIME ? values.map((ms) => Math.floor(ms + 0.0005)) : values,
       cells.map((cell) => numberOf(cell, kind, logical)),
@@ -145,25 +131,19 @@ write();
 for (const name of readdirSync(directory)) {
   test(`${name} is read as by the command`, () => {
     const table = open(whole, name);
-    const small = open(decoder, name);
     const lines = cat(name);
     const rows = lines.slice(lines.length - whole.rows(table));
     const csv = run("qres", "decompress", "-q", name, "-o", "-").toString();
 
     assert.ok([1, 2].includes(lines.length - rows.length), "names, and perhaps units");
-    assert.equal(decoder.rows(small), whole.rows(table));
     assert.equal(whole.columns(table), lines[0].length);
-    assert.equal(decoder.columns(small), lines[0].length);
     assertSameBytes(text(whole, table), csv);
-    assertSameBytes(text(decoder, small), csv);
     lines[0].forEach((title, column) => {
       assert.equal(string(whole, whole.words(table, column, 0)), title);
-      assert.equal(string(decoder, decoder.name(small, column)), title);
-      compareColumn(table, small, column, rows.map((row) => row[column]));
+      compareColumn(table, column, rows.map((row) => row[column]));
     });
-    assertSameBytes(text(decoder, small), csv); // again, after single columns
+    assertSameBytes(text(whole, table), csv); // again, after single columns
     whole.close(table);
-    decoder.close(small);
   });
 }
 

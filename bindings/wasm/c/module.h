@@ -35,8 +35,11 @@ struct module_table {
  * Times are milliseconds since 1970. */
 double *module_numbers(const struct module_table *table, uint32_t column);
 
-/* `bytes` are taken over, whatever the outcome; NULL: module_error. */
-struct module_table *module_open(const char *name, uint8_t *bytes, size_t size);
+/* `bytes` are taken over, whatever the outcome; NULL: module_error. A text
+ * table is compressed first, and damage is reported when rows are read. With
+ * `is_strict`, only an intact .qres file opens. */
+struct module_table *module_open(const char *name, uint8_t *bytes, size_t size,
+                                 bool is_strict);
 void module_close(struct module_table *table);
 
 /* ---- a column, sample by sample ----------------------------------------- */

@@ -62,6 +62,19 @@ const struct module_strings *module_categories(const struct module_table *table,
         result == QRES_OK ? batch_cast(&view, &text, &strings, &row) : result);
 }
 
+/* Unlike batch_column_append alone, keeps the text of a null, such as NA. */
+static int append_cells(const struct qres_cells *cells, size_t count) {
+    struct qres_cells unmarked = *cells;
+    size_t before = batch_column_rows(&strings);
+
+    unmarked.present = NULL;
+    RETURN_IF_ERROR(batch_column_append(&strings, &unmarked, 0, count));
+    for (size_t i = 0; i < count; i++) {
+        strings.marks.data[before + i] = batch_is_present(cells, i);
+    }
+    return QRES_OK;
+}
+
 /* The cells of any column, as text. NULL: module_error. */
 EXPORT("texts")
 const struct module_strings *module_texts(const struct module_table *table,
@@ -79,8 +92,7 @@ const struct module_strings *module_texts(const struct module_table *table,
         if (result != QRES_OK || batch->row_count == 0) {
             break;
         }
-        stored = batch_column_append(&strings, batch->cells, 0,
-                                     (size_t)batch->row_count);
+        stored = append_cells(batch->cells, (size_t)batch->row_count);
     }
     qres_rows_close(rows);
     return result == QRES_OK ? lend_strings(stored) : NULL;

@@ -134,9 +134,31 @@ static int take_text(struct module_table *table, const char *name) {
     return result;
 }
 
+/* Refuses a damaged or truncated file, without decoding its pages. */
+static int check_chunks(const struct module_table *table, const char *name) {
+    struct file_reader reader;
+    struct file_chunk chunk;
+    struct fault fault = {0};
+    struct input in;
+    int result;
+
+    input_memory(&in, table->bytes, table->size);
+    result = file_reader_open(&reader, &in, NULL, &fault);
+    for (bool has_more = result == QRES_OK; has_more;) {
+        result = file_reader_next(&reader, &chunk, &fault);
+        has_more = result == QRES_OK && chunk.view.type != 0;
+    }
+    if (result == QRES_OK && !reader.is_complete) {
+        result = fault_at(&fault, QRES_E_END, reader.offset,
+                          "truncated file: missing END chunk");
+    }
+    file_reader_close(&reader);
+    return result == QRES_OK ? QRES_OK : module_fail(name, &fault);
+}
+
 EXPORT("open")
-struct module_table *module_open(const char *name, uint8_t *bytes,
-                                 size_t size) {
+struct module_table *module_open(const char *name, uint8_t *bytes, size_t size,
+                                 bool is_strict) {
     struct module_table *table = calloc(1, sizeof *table);
     struct qres_options options = {.only_qres = 1};
     int result = QRES_OK;
@@ -148,7 +170,9 @@ struct module_table *module_open(const char *name, uint8_t *bytes,
     }
     table->bytes = bytes;
     table->size = size;
-    if (!is_qres(bytes, size)) {
+    if (is_strict) {
+        result = check_chunks(table, name);
+    } else if (!is_qres(bytes, size)) {
         result = take_text(table, name);
     }
     if (result == QRES_OK) {

@@ -26,6 +26,7 @@ uint8_t refill_table[256][32];
 uint8_t spill_table[256][8];
 uint64_t unary_positions[256];
 uint8_t unary_counts[256];
+uint8_t qres_threes[1000][2][4];
 
 static int16_t nearest(double value) {
     return (int16_t)__builtin_floor(value + 0.5);
@@ -67,9 +68,6 @@ static void fill_logistic(void) {
     qres_logistic_squash_table[0] = nearest(SIZE / (1 + power));
 }
 
-#ifndef QRES_WITHOUT_THREES
-uint8_t qres_threes[1000][2][4];
-
 /* See "Three-digit groups" in digits.h. */
 static void fill_threes(void) {
     for (int i = 0; i < 1000; i++) {
@@ -88,7 +86,6 @@ static void fill_threes(void) {
         whole[3] = (uint8_t)(3 - first);
     }
 }
-#endif
 
 /* 256 log2(1 + i / 256) and 2^30 / (1 + 2^(i / 16)). */
 static void fill_evidence(void) {
@@ -153,8 +150,6 @@ void computed_tables_fill(void) {
         fill_decimals();
         fill_crc();
         fill_set_bits();
-#ifndef QRES_WITHOUT_THREES
         fill_threes();
-#endif
     }
 }

@@ -27,7 +27,7 @@ export interface Exports extends Basics {
     level: number,
     maxError: number,
   ): number;
-  open(name: number, bytes: number, size: number): number;
+  open(name: number, bytes: number, size: number, isStrict: boolean): number;
   close(table: number): void;
   rows(table: number): number;
   columns(table: number): number;

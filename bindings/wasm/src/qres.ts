@@ -6,7 +6,7 @@
 import { instantiate, type Source } from "./bytes_of.js";
 import type { Logical, TimeUnit } from "./logical.js";
 import { type Exports, Memory } from "./memory.js";
-import { OpenTable, taken } from "./table.js";
+import { openTable, taken } from "./table.js";
 
 export type { Logical, TimeUnit };
 
@@ -237,16 +237,7 @@ class Module implements Qres {
   }
 
   open(bytes: Uint8Array, name = "file"): Table {
-    const memory = this.#memory;
-    const copy = memory.put(bytes); // which the module takes over
-    const at = memory.withStrings([name], ([names]) =>
-      memory.call.open(names, copy, bytes.length),
-    );
-
-    if (at === 0) {
-      throw memory.error();
-    }
-    return new OpenTable(memory, at);
+    return openTable(this.#memory, bytes, name, false);
   }
 
   compress(text: Uint8Array, options: CompressSettings = {}): Uint8Array {

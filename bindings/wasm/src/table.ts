@@ -28,12 +28,16 @@ export function taken(memory: Memory, result: number): Uint8Array {
   return bytes;
 }
 
-/** Copies and frees a struct module_strings. */
-function takeStrings(
+/**
+ * Copies and frees a struct module_strings. A null becomes the result of
+ * `nullOf`, which receives its original text, such as "NA".
+ */
+function takeStrings<Null>(
   memory: Memory,
   at: number,
   logical: Logical | undefined,
-): (string | null)[] {
+  nullOf: (text: string) => Null,
+): (string | Null)[] {
   if (at === 0) {
     throw memory.error();
   }
@@ -42,11 +46,11 @@ function takeStrings(
   // The low halves of int64 offsets.
   const ends = new Uint32Array(buffer, offsets, 2 * (count + 1));
   const heap = new Uint8Array(buffer, bytes);
-  const strings = Array.from(memory.uint8(marks, count), (mark, row) =>
-    mark === 0
-      ? null
-      : cellText(heap.subarray(ends[2 * row], ends[2 * row + 2]), logical),
-  );
+  const strings = Array.from(memory.uint8(marks, count), (mark, row) => {
+    const cell = heap.subarray(ends[2 * row], ends[2 * row + 2]);
+
+    return mark === 0 ? nullOf(cellText(cell)) : cellText(cell, logical);
+  });
 
   memory.call.strings_free();
   return strings;
@@ -63,7 +67,7 @@ function describeColumn(memory: Memory, table: number, index: number): Column {
   const categories =
     part(4) === 0
       ? null
-      : takeStrings(memory, call.categories(table, index), logical);
+      : takeStrings(memory, call.categories(table, index), logical, () => null);
 
   return {
     name,
@@ -139,10 +143,15 @@ export class OpenTable extends Opened<Exports> implements Table {
   }
 
   texts(index: number): (string | null)[] {
+    return this.strings(index, () => null);
+  }
+
+  /** Returns a column as strings; see takeStrings for `nullOf`. */
+  strings<Null>(index: number, nullOf: (text: string) => Null): (string | Null)[] {
     const memory = this.#memory;
     const at = memory.call.texts(this.at, columnOf(this.columns, index));
 
-    return takeStrings(memory, at, this.columns[index]?.logical);
+    return takeStrings(memory, at, this.columns[index]?.logical, nullOf);
   }
 
   file(): Uint8Array {
@@ -241,4 +250,22 @@ export class OpenTable extends Opened<Exports> implements Table {
     memory.call.watch_free(at);
     return { judged, suspicions, unchecked };
   }
+}
+
+/** Opens a copy of a file. `isStrict` refuses all but intact .qres files. */
+export function openTable(
+  memory: Memory,
+  bytes: Uint8Array,
+  name: string,
+  isStrict: boolean,
+): OpenTable {
+  const copy = memory.put(bytes); // which the module takes over
+  const at = memory.withStrings([name], ([names]) =>
+    memory.call.open(names, copy, bytes.length, isStrict),
+  );
+
+  if (at === 0) {
+    throw memory.error();
+  }
+  return new OpenTable(memory, at);
 }

@@ -7,7 +7,7 @@
 
 #include <stddef.h>
 
-/* WebAssembly modules have no other locale, and some have no C library. */
+/* WebAssembly modules have no other locale. */
 #if defined(__wasm__)
 #define HAS_LOCALES 0
 #else

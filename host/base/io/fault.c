@@ -172,7 +172,6 @@ const char *fault_remedy(const struct fault *fault, const char *corrupt,
     if (strstr(fault->reason, "; ") != NULL) {
         return "";
     }
-    /* These remedies are here to keep them out of the WebAssembly decoder. */
     if (strcmp(fault->reason, "not a .qres file") == 0) {
         return "; create one with `qres compress`";
     }

@@ -97,9 +97,6 @@ qres_cell_writer_threes(const struct qres_cell_writer *writer,
 static inline size_t qres_cell_writer_put(struct qres_cell_writer *writer,
                                           uint64_t bits,
                                           uint8_t out[QRES_SHAPE_CELL_MAX]) {
-#ifdef QRES_WITHOUT_THREES /* the small wasm decoder has no fast path */
-    return qres_cell_writer_put_any(writer, bits, out);
-#else
     uint64_t magnitude = qres_abs64(qres_int64(bits));
     uint8_t *at = out;
 
@@ -111,7 +108,6 @@ static inline size_t qres_cell_writer_put(struct qres_cell_writer *writer,
     magnitude *= writer->to_thousandths;
     at = qres_cell_writer_threes(writer, (uint32_t)magnitude, at);
     return (size_t)(at - out);
-#endif
 }
 
 /* ==== Decimal vector (decimal_vector.c) =================================== */
