@@ -100,10 +100,6 @@ add_wasm_objects(core_objects core ${sources})
 list(PREPEND core_objects ${kernel_objects} ${mixing_objects})
 set(optimise -Oz) # without LTO, which could fill the tables at link time
 add_wasm_objects(table_objects port port/computed_tables.c)
-# Without LTO: code generation adds calls of these functions.
-set(optimise -Oz -fno-builtin)
-add_wasm_objects(port_objects port port/port_math.c port/port_memory.c
-  port/port_stdlib.c port/port_string.c)
 set(optimise ${small})
 
 # Code that writes files or uses sockets is left out; c/no_files.c returns errors
@@ -120,7 +116,7 @@ bottleneck_gene|fit|fleet|trainer|sensors_door|watch_fill|decode_ahead|threes|\
 arrow_[a-z]*|files_arrow|prefetch|[a-z]*_scan|scan_[a-z]*|files_statistics|\
 batch_filter|page_directory|page_fetch|state_file|program_posix|anomaly_[a-z]*)\\.c$")
 add_wasm_objects(host_objects host ${sources} c/no_files.c
-  port/no_decode_ahead.c port/port_float.c port/port_print.c)
+  port/no_decode_ahead.c)
 
 file(GLOB module_sources CONFIGURE_DEPENDS c/module_*.c)
 add_wasm_objects(module_objects module ${module_sources})
@@ -128,7 +124,7 @@ add_wasm_objects(override module port/no_link_extras.c)
 set(smaller --low-memory-unused -ocimfs=40 --flatten --rereloop -Oz --dealign -Oz)
 add_wasm_program(program qres LAST -inline-threshold=-14700 OVERRIDE ${override}
   BITCODE ${module_objects} ${host_objects} ${core_objects})
-add_wasm_module(qres ${program} ${table_objects} ${port_objects})
+add_wasm_module(qres ${program} ${table_objects})
 set(smaller)
 
 # The simulator is a module of its own: few pages need both.

@@ -24,8 +24,11 @@ string(JOIN , last_passes internalize ${module_passes} ${module_passes}
   globalopt globaldce constmerge mergefunc
   "function(simplifycfg<${last_options}>,reg2mem,mem2reg)")
 
-# Functions that the objects compiled without LTO call.
-set(called_from_port qres_divide128)
+# Functions that stay visible to the linker. computed_tables.c calls the first.
+# wasi-libc calls the others, and its own versions would import system calls or
+# add unused code; see c/no_files.c.
+string(JOIN , called_from_outside qres_divide128
+  writev __lseek close strerror __stdio_exit_needed)
 
 # Compiles the BITCODE files into one object and puts its path into `out`.
 # Functions in the OVERRIDE file replace those of the same name. FIRST and LAST
@@ -42,7 +45,7 @@ function(add_wasm_program out name)
     COMMAND ${opt} -passes=${first_passes} ${arg_FIRST}
             ${path}.linked.bc -o ${path}.first.bc
     COMMAND ${opt} -passes=${last_passes} ${arg_LAST}
-            -internalize-public-api-list=${called_from_port}
+            -internalize-public-api-list=${called_from_outside}
             ${path}.first.bc -o ${path}.bc
     COMMAND ${WASM_LLC} -disable-lsr -disable-machine-licm -filetype=obj
             ${path}.bc -o ${path}.o

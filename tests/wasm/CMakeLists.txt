@@ -8,35 +8,26 @@ if(TARGET wasm AND NODE)
   qres_test(wasm.typed GROUP web NEEDS wasm write_typed_tables
     COMMAND ${NODE} tests/wasm/test_typed.mjs ${PROJECT_BINARY_DIR})
 endif()
-# The modules' own part of a C library, beside that of this machine.
+# The tables that the modules compute, renamed so that they link beside the
+# stored ones.
 if(TARGET wasm)
   set(port ${PROJECT_SOURCE_DIR}/bindings/wasm/port)
-  set(sources ${port}/port_float.c ${port}/port_print.c
-      ${port}/port_stdlib.c ${port}/computed_tables.c)
-  set_source_files_properties(${sources} PROPERTIES
-    COMPILE_OPTIONS "-U_FORTIFY_SOURCE;-fno-builtin;-Wno-cast-qual"
-    COMPILE_DEFINITIONS "strtod=decoder_strtod;strtof=decoder_strtof;\
-strtol=decoder_strtol;strtoll=decoder_strtoll;strtoul=decoder_strtoul;\
-strtoull=decoder_strtoull;qsort=decoder_qsort;\
-snprintf=decoder_snprintf;vsnprintf=decoder_vsnprintf;\
-qres_logistic_stretch_table=decoder_stretch_table;\
-qres_logistic_squash_table=decoder_squash_table;qres_threes=decoder_threes;\
-log_table=decoder_log_table;tail_table=decoder_tail_table;\
-refill_table=decoder_refill_table;spill_table=decoder_spill_table;\
-unary_positions=decoder_unary_positions;unary_counts=decoder_unary_counts;\
-decimal_table=decoder_decimal_table")
-  add_executable(test_decoder_numbers test_decoder_numbers.c ${sources})
-  target_include_directories(test_decoder_numbers PRIVATE
+  set_source_files_properties(${port}/computed_tables.c PROPERTIES
+    COMPILE_DEFINITIONS "qres_logistic_stretch_table=computed_stretch_table;\
+qres_logistic_squash_table=computed_squash_table;qres_threes=computed_threes;\
+log_table=computed_log_table;tail_table=computed_tail_table;\
+refill_table=computed_refill_table;spill_table=computed_spill_table;\
+unary_positions=computed_unary_positions;unary_counts=computed_unary_counts;\
+decimal_table=computed_decimal_table")
+  add_executable(test_computed_tables test_computed_tables.c
+    ${port}/computed_tables.c)
+  target_include_directories(test_computed_tables PRIVATE
     ${PROJECT_SOURCE_DIR}/core/mix ${PROJECT_SOURCE_DIR}/core/lanes
     ${PROJECT_SOURCE_DIR}/core/quick)
   # Not -I: port/pthread.h must not hide the header of this machine.
-  target_compile_options(test_decoder_numbers PRIVATE -iquote ${port})
-  target_link_libraries(test_decoder_numbers PRIVATE ${host_libraries} libqres)
-  qres_test(wasm.decoder_numbers GROUP web COMMAND test_decoder_numbers)
-  add_executable(test_port_memory test_port_memory.c)
-  target_compile_options(test_port_memory PRIVATE -iquote ${port})
-  target_link_libraries(test_port_memory PRIVATE libqres)
-  qres_test(wasm.port_memory GROUP web COMMAND test_port_memory)
+  target_compile_options(test_computed_tables PRIVATE -iquote ${port})
+  target_link_libraries(test_computed_tables PRIVATE ${host_libraries} libqres)
+  qres_test(wasm.computed_tables GROUP web COMMAND test_computed_tables)
 endif()
 # The package takes tools from npm: TypeScript and eslint, as package-lock.json
 # has them.
