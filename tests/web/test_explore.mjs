@@ -153,7 +153,7 @@ test("a device with markup in its name keeps its spike and its gap", () =>
 
 test("live rows appear, also after a restart; local times have their zone", () =>
   explore(
-    "stream=tank&field=level&last=15m&local=1",
+    "stream=tank&field=level&last=15m",
     async (page) => {
       await shows(page.locator(".charts"), "No readings in this range");
       await write([`tank level=1.5 ${Date.now() - 5000}`]);

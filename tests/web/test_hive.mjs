@@ -104,7 +104,7 @@ test("devices, targets, neighbours and a thousand streams are listed, the worst 
   }));
   const neighbourhood = { serial: 1, swarm: "hill", peers: [], speakers: [], sent_bytes: 0, places };
   return open(
-    "hive?mark=stream+s700", // a link of release 0.3
+    "health?stream=s700",
     async (page) => {
       await shows(row(page, "Sources", "s700"), /1 min 10 s ago.*2 rows lost4 rows not synced/s);
       await shows(row(page, "Uplink devices", "<b>barn"), /2026-01-02 03:04:05 UTC.*2 rows lost3 frames/s);

@@ -48,7 +48,7 @@ test("an empty recorder opens Overview, whose commands fit its settings and work
     await fits(page, true, PHONE);
     for (const command of await page.locator("pre", { hasText: "curl" }).allTextContents()) execSync(`${command} -sf --noproxy '*'`);
     for (const name of ["box", "Freezer"]) await shows(card(page, name), "−18.5");
-    await page.goto(`${home.address}#?stream=box`);
+    await page.goto(`${home.address}#explore?stream=box`);
     await shows(page.locator("h1"), "Explore");
     await page.getByRole("button", { name: "Swarm views" }).click();
     await page.getByRole("link", { name: "Hive Mind" }).click();

@@ -10,9 +10,9 @@
   import TokenPrompt from "./TokenPrompt.svelte";
   import ZonePicker from "./ZonePicker.svelte";
 
-  /** Without a page in the address: Overview for a recorder, and Explore for files and for its old links. */
+  /** Without a page in the address: Overview for a recorder, and Explore for files. */
   let home = $state<string>();
-  const named = $derived(pages.find((one) => one.address === (address.page || (address.query && "explore"))));
+  const named = $derived(pages.find((one) => one.address === address.page));
   const page = $derived(named ?? pages.find((one) => one.address === (home ?? "explore"))!);
   const alerts = $derived(connection.state === "live" ? activeAlerts(connection.said!) : []);
   /** Samples, files and simulations are never "Live". */

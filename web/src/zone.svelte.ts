@@ -17,9 +17,6 @@ export const LOCAL_ZONE = validZone(new Intl.DateTimeFormat().resolvedOptions().
 let chosen = $state(validZone(loadPreference(KEY)));
 addEventListener("storage", () => (chosen = validZone(loadPreference(KEY))));
 
-// Links of release 0.4 request local time. They do not change the remembered setting.
-if (/[?&]local=1(&|$)/.test(location.hash)) chosen = undefined;
-
 export const zone = {
   /** "local", "UTC" or an IANA name. */
   get setting(): string {

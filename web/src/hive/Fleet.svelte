@@ -35,7 +35,7 @@
   const committee = $derived(node?.committee);
   const problems = $derived(activeAlerts(said));
   const graph = $derived(buildGraph(said, [...problems, ...groupedOutages(said)]));
-  const mark = $derived(address.get("mark")?.replace(/^place (\d+).*/s, "node $1"));
+  const mark = $derived(address.get("mark"));
   const selected = $derived(Math.max(graph.vertices.findIndex(({ id }) => id === mark), 0));
   const byState = $derived(groupBy(graph.vertices, (one) => one.state));
   const { samples, events } = $derived(activity);
