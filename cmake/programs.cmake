@@ -41,6 +41,31 @@ if(CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo AND NOT QRES_SANITIZE)
   target_link_options(qres PRIVATE $<$<PLATFORM_ID:Linux>:LINKER:--gc-sections>)
 endif()
 
+# The libraries of apps/qres/lazy_libraries.c, each with its Debian package.
+# Static libraries have no SONAME.
+option(QRES_LAZY_LIBRARIES "Load the libraries of qres on demand" ON)
+set(lazy_packages)
+if(QRES_LAZY_LIBRARIES AND CMAKE_SYSTEM_NAME STREQUAL Linux AND CMAKE_OBJDUMP)
+  set(rows "ZLIB libz")
+  if(full_build)
+    list(APPEND rows "PCRE2 libpcre2-8-" "SODIUM libsodium")
+  endif()
+  foreach(row ${rows})
+    separate_arguments(row)
+    list(POP_FRONT row library package)
+    execute_process(COMMAND ${CMAKE_OBJDUMP} -p "${${library}_LIBRARY}"
+                    OUTPUT_VARIABLE dump ERROR_QUIET)
+    if(dump MATCHES "SONAME +([^\n]+\\.so\\.([0-9.]+))")
+      set_property(SOURCE apps/qres/lazy_libraries.c APPEND PROPERTY
+        COMPILE_DEFINITIONS QRES_LAZY_LIBRARIES
+        QRES_SONAME_${library}="${CMAKE_MATCH_1}")
+      target_include_directories(qres SYSTEM PRIVATE "${${library}_INCLUDE_DIR}")
+      list(APPEND lazy_packages ${package}${CMAKE_MATCH_2})
+    endif()
+  endforeach()
+  target_link_libraries(qres PRIVATE ${CMAKE_DL_LIBS})
+endif()
+
 if(full_build)
   add_program(qresd qresd ${host_libraries} libqres ${recorder_libraries})
   add_program(qres-peers qres qres_host_platform)

@@ -54,6 +54,8 @@ libqres-files.")
 
 set(CPACK_DEBIAN_QRES_PACKAGE_NAME qres)
 set(CPACK_DEBIAN_QRES_PACKAGE_SECTION utils)
+# These are loaded by name, so dpkg-shlibdeps does not see them.
+list(JOIN lazy_packages ", " CPACK_DEBIAN_QRES_PACKAGE_DEPENDS)
 set(CPACK_COMPONENT_QRES_DESCRIPTION
 "lossless compressor for sensor time series
 Compresses CSV, JSON Lines, NumPy arrays and raw samples, reads selected columns

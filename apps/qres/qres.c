@@ -115,8 +115,6 @@ int main(int argc, const char **argv) {
     if (line.command == COMMAND_COMPRESS ||
         line.command == COMMAND_DECOMPRESS) {
         heap_use_huge_pages();
-    } else if (line.command == COMMAND_CAT) {
-        heap_retain();
     }
 #endif
     return (int)close_output(run_command(argv[0], (enum command_id)line.command,
