@@ -61,8 +61,8 @@ def list_failures(command):
 class Release:
     """The extracted tests. Each case is a function that yields its differences."""
 
-    def __init__(self, tree, build, venv):
-        self.tree, self.build, self.venv = tree, build, venv
+    def __init__(self, tree, build, venv, listed):
+        self.tree, self.build, self.venv, self.listed = tree, build, venv, listed
         source = Path(re.search("(?m)^CMAKE_HOME_DIRECTORY:INTERNAL=(.*)",
                                 (build / "CMakeCache.txt").read_text())[1])
         self.wording = Wording(phrases_of(literals(tree)), phrases_of(literals(source)))
@@ -78,6 +78,10 @@ class Release:
     def run_command_test(self, runner, path):
         test = runner.read_test(path)
         script = test["script"]
+        for line in self.listed.get(f"cli/{path.stem}", []):
+            if edit := accepted.EDIT.fullmatch(line):
+                script, count = re.subn(edit[1], edit[2], script)
+                yield from [line] if count else []  # otherwise, the line is stale
         result = runner.blur(runner.run_script(script, self.build),
                              test.get("blur", ""))
         for part, text in result.items():
@@ -207,7 +211,8 @@ def main():
     build = options.build.resolve()
     with tap.temporary_directory() as tree:
         extract(options.release, tree)
-        release = Release(tree, build, (options.venv or build / "python").resolve())
+        venv = (options.venv or build / "python").resolve()
+        release = Release(tree, build, venv, listed)
         parts = [options.part] if options.part else ["cli", "python", "manual"]
         try:
             cases = {f"{part}/{name}": case for part in parts
