@@ -1,5 +1,5 @@
 /*
- * logical.ts: logical types of columns, which both modules report.
+ * logical.ts: logical types of columns.
  *
  * Bindings: wasm. The lists follow the enums of qres-schema.h.
  */

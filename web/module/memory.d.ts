@@ -13,7 +13,7 @@ export interface Exports extends Basics {
     bytes_size(): number;
     bytes_free(): void;
     compress(name: number, text: number, size: number, level: number, maxError: number): number;
-    open(name: number, bytes: number, size: number): number;
+    open(name: number, bytes: number, size: number, isStrict: boolean): number;
     close(table: number): void;
     rows(table: number): number;
     columns(table: number): number;

@@ -1,5 +1,5 @@
 import { type Source } from "./bytes_of.js";
-import { type Logical, type TimeUnit } from "./logical.js";
+import type { Logical, TimeUnit } from "./logical.js";
 export type { Logical, TimeUnit };
 /** Compression settings. The defaults are those of `qres compress`. */
 export interface CompressOptions {

@@ -1,0 +1,1 @@
+import{Jn as e}from"./index-CZfzK1kn.js";e();

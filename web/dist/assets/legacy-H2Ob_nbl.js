@@ -1,1 +1,0 @@
-import{Jn as e}from"./index-BbU-8lg1.js";e();

@@ -1,0 +1,25 @@
+import { type Exports, type Memory, Opened } from "./memory.js";
+import type { Column, Guesses, Replay, Suspicion, Table, Verdict } from "./qres.js";
+/** What a call left to be taken, unless its result says that it failed. */
+export declare function taken(memory: Memory, result: number): Uint8Array;
+export declare class OpenTable extends Opened<Exports> implements Table {
+    #private;
+    readonly rows: number;
+    readonly columns: Column[];
+    readonly size: number;
+    constructor(memory: Memory, at: number);
+    get textSize(): number;
+    times(): Float64Array | null;
+    column(index: number): Float64Array;
+    texts(index: number): (string | null)[];
+    /** Returns a column as strings; see takeStrings for `nullOf`. */
+    strings<Null>(index: number, nullOf: (text: string) => Null): (string | Null)[];
+    file(): Uint8Array;
+    text(): Uint8Array;
+    replay(index: number, allowedError: number): Replay;
+    guesses(index: number): Guesses;
+    watch(): Suspicion[];
+    judge(): Verdict;
+}
+/** Opens a copy of a file. `isStrict` refuses all but intact .qres files. */
+export declare function openTable(memory: Memory, bytes: Uint8Array, name: string, isStrict: boolean): OpenTable;

@@ -1,0 +1,211 @@
+/*
+ * table.ts: a table that is open in the module.
+ *
+ * Bindings: wasm. qres.ts documents its interface.
+ */
+import { cellText, LOGICALS, TIME_UNITS } from "./logical.js";
+import { columnOf, Opened } from "./memory.js";
+const KINDS = [
+    ...["real", "real"],
+    ...Array(8).fill("integer"),
+    ...["text", "time", "time"],
+];
+/** enum watch_kind, and the size of struct suspicion */
+const SUSPICIONS = ["silent", "stands still", "suspect"];
+const SUSPICION_SIZE = 536;
+/** What a call left to be taken, unless its result says that it failed. */
+export function taken(memory, result) {
+    if (result !== 0) {
+        throw memory.error();
+    }
+    const bytes = memory.uint8(memory.call.bytes(), memory.call.bytes_size());
+    memory.call.bytes_free();
+    return bytes;
+}
+/**
+ * Copies and frees a struct module_strings. A null becomes the result of
+ * `nullOf`, which receives its original text, such as "NA".
+ */
+function takeStrings(memory, at, logical, nullOf) {
+    if (at === 0) {
+        throw memory.error();
+    }
+    const { buffer } = memory.call.memory;
+    const [bytes, offsets, marks, count] = memory.seven(at);
+    // The low halves of int64 offsets.
+    const ends = new Uint32Array(buffer, offsets, 2 * (count + 1));
+    const heap = new Uint8Array(buffer, bytes);
+    const strings = Array.from(memory.uint8(marks, count), (mark, row) => {
+        const cell = heap.subarray(ends[2 * row], ends[2 * row + 2]);
+        return mark === 0 ? nullOf(cellText(cell)) : cellText(cell, logical);
+    });
+    memory.call.strings_free();
+    return strings;
+}
+function describeColumn(memory, table, index) {
+    const call = memory.call;
+    const [name, unit, spelled, zone] = [0, 1, 2, 3].map((what) => memory.string(call.words(table, index, what)));
+    const part = (what) => call.logical(table, index, what);
+    const logical = LOGICALS[part(0)] ?? "plain";
+    const scale = part(3);
+    const categories = part(4) === 0
+        ? null
+        : takeStrings(memory, call.categories(table, index), logical, () => null);
+    return {
+        name,
+        kind: scale !== 0 ? "real" : (KINDS[call.kind(table, index)] ?? "text"),
+        unit,
+        spelled,
+        zone,
+        logical,
+        timeUnit: TIME_UNITS[part(1)] ?? "",
+        precision: part(2),
+        scale,
+        categories: categories?.map(String) ?? null,
+        ordered: part(4) === 2,
+    };
+}
+export class OpenTable extends Opened {
+    rows;
+    columns = [];
+    size;
+    #memory;
+    constructor(memory, at) {
+        super(memory, at, "table");
+        const call = memory.call;
+        this.#memory = memory;
+        this.rows = call.rows(at);
+        this.size = call.size(at);
+        for (let i = 0; i < call.columns(at); i++) {
+            this.columns.push(describeColumn(memory, at, i));
+        }
+    }
+    get textSize() {
+        const size = this.#memory.call.text_size(this.at);
+        if (size < 0) {
+            throw this.#memory.error();
+        }
+        return size;
+    }
+    times() {
+        const call = this.#memory.call;
+        const index = call.time_column(this.at, 0);
+        if (index < 0) {
+            return null;
+        }
+        const isAlone = call.time_column(this.at, 1) < 0;
+        return isAlone && this.columns[index]?.kind === "time"
+            ? this.column(index)
+            : this.#takeNumbers(call.times(this.at));
+    }
+    column(index) {
+        return this.#takeNumbers(this.#memory.call.numbers(this.at, columnOf(this.columns, index)));
+    }
+    #takeNumbers(at) {
+        const memory = this.#memory;
+        if (at === 0) {
+            throw memory.error();
+        }
+        const numbers = memory.float64(at, this.rows);
+        memory.call.release(at);
+        return numbers;
+    }
+    texts(index) {
+        return this.strings(index, () => null);
+    }
+    /** Returns a column as strings; see takeStrings for `nullOf`. */
+    strings(index, nullOf) {
+        const memory = this.#memory;
+        const at = memory.call.texts(this.at, columnOf(this.columns, index));
+        return takeStrings(memory, at, this.columns[index]?.logical, nullOf);
+    }
+    file() {
+        return this.#memory.uint8(this.#memory.call.file(this.at), this.size);
+    }
+    text() {
+        return taken(this.#memory, this.#memory.call.text(this.at));
+    }
+    replay(index, allowedError) {
+        const memory = this.#memory;
+        const at = memory.call.replay(this.at, columnOf(this.columns, index), allowedError);
+        const rows = this.rows;
+        if (at === 0) {
+            throw memory.error();
+        }
+        const [expected, low, high, received, bytes, sent, regime] = memory.seven(at);
+        const replay = {
+            expected: memory.float64(expected, rows),
+            low: memory.float64(low, rows),
+            high: memory.float64(high, rows),
+            received: memory.float64(received, rows),
+            bytes: new Uint32Array(memory.int32(bytes, rows).buffer),
+            sent: memory.uint8(sent, rows),
+            regime: memory.uint8(regime, rows),
+        };
+        memory.call.replay_free(at);
+        return replay;
+    }
+    guesses(index) {
+        const memory = this.#memory;
+        const at = memory.call.guesses(this.at, columnOf(this.columns, index));
+        const rows = this.rows;
+        const taps = 8;
+        if (at === 0) {
+            throw memory.error();
+        }
+        const [values, changes, weights, steps, surprise, chosen, shift] = memory.seven(at);
+        const guesses = {
+            taps,
+            changes: memory.int32(changes, rows * taps),
+            weights: memory.int32(weights, rows * taps),
+            expected: memory.int32(steps, rows),
+            candidates: memory.int32(steps + 4 * rows, 3 * rows),
+            chosen: memory.uint8(chosen, rows),
+            surprise: memory.int32(surprise, rows),
+            shift,
+            expectedValue: memory.float64(values, rows),
+            candidateValues: memory.float64(values + 8 * rows, 3 * rows),
+            errors: memory.float64(values + 32 * rows, 3 * rows),
+            credit: memory.float64(values + 56 * rows, rows),
+        };
+        memory.call.guesses_free(at);
+        return guesses;
+    }
+    watch() {
+        return this.judge().suspicions;
+    }
+    judge() {
+        const memory = this.#memory;
+        const at = memory.call.watch(this.at);
+        if (at === 0) {
+            throw memory.error();
+        }
+        const [list, count, judged, uncheckedCount] = memory.seven(at);
+        const length = count + uncheckedCount;
+        const view = new DataView(memory.call.memory.buffer);
+        const suspicions = Array.from({ length }, (_, i) => {
+            const from = list + i * SUSPICION_SIZE;
+            return {
+                column: view.getUint32(from + 16, true),
+                what: SUSPICIONS[view.getUint32(from + 20, true)] ?? "suspect",
+                from: view.getFloat64(from, true),
+                to: view.getFloat64(from + 8, true),
+                words: memory.string(from + 24),
+            };
+        });
+        const unchecked = suspicions
+            .splice(count)
+            .map(({ column, words }) => ({ column, reason: words }));
+        memory.call.watch_free(at);
+        return { judged, suspicions, unchecked };
+    }
+}
+/** Opens a copy of a file. `isStrict` refuses all but intact .qres files. */
+export function openTable(memory, bytes, name, isStrict) {
+    const copy = memory.put(bytes); // which the module takes over
+    const at = memory.withStrings([name], ([names]) => memory.call.open(names, copy, bytes.length, isStrict));
+    if (at === 0) {
+        throw memory.error();
+    }
+    return new OpenTable(memory, at);
+}
