@@ -26,7 +26,7 @@ qres_test(consumer.shapes GROUP packages COMMAND "${Python3_EXECUTABLE}"
 
 qres_test(consumer.location GROUP packages
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_location.sh sources)
-qres_test(long.demo_location LABELS long:programs
+qres_test(long.demo_location LABELS long:symbols
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_location.sh demo)
 
 qres_test(compat.core GROUP main
