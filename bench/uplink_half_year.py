@@ -76,15 +76,18 @@ def measure(qres: Path, data: Path) -> tuple[list[list[str]], float]:
             [round(float(line[name]), 2) for name in NAMES]
             for line in csv.DictReader(lines)
         ]
-    schema, released = plan(qres), plan(qres, "--release", "0.6")
+    schema = plan(qres)
+    timing = schema.split()[0]
+    plain_timing = timing.partition(":")[0]  # without :split and :silence
+    plain = schema.replace(timing, plain_timing, 1)
     results = {
-        f"Uplink, `{schema.split()[0]}`": send(qres, schema, rows),
+        f"Uplink, `{timing}`": send(qres, schema, rows),
         "The same with `--parity 0`": send(qres, plan(qres, "--parity", "0"), rows),
         f"Packed struct of {STRUCT_SIZE} bytes": (rows, [STRUCT_SIZE] * len(rows)),
-        f"Release 0.6, `{released.split()[0]}`": (old := send(qres, released, rows)),
-        "Its received rows, with `:split`": (split := send(qres, schema, old[0])),
+        f"Without `:split`, `{plain_timing}`": (unsplit := send(qres, plain, rows)),
+        "Its received rows, with `:split`": (split := send(qres, schema, unsplit[0])),
         "Its received rows, without": (
-            whole := send(qres, schema.replace(":split", ""), old[0])
+            whole := send(qres, schema.replace(":split", ""), unsplit[0])
         ),
     }
     days = len(rows) * PERIOD / timedelta(days=1)
