@@ -245,7 +245,7 @@ bool settings_has_speaker(const struct settings *settings, const char **column);
 bool settings_have_source(const struct settings *settings);
 /* Whether they go together; call it when all were taken. */
 bool settings_check(const struct settings *settings, char reason[REASON_SIZE]);
-/* Logs the warnings, and streams that `state` has under a truncated name. */
+/* Logs the warnings about these settings. */
 void settings_warn(const struct settings *settings);
 void settings_free(struct settings *settings);
 
