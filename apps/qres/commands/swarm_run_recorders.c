@@ -13,9 +13,7 @@
 #include <unistd.h>
 
 #include "base_json.h"
-#include "base_platform.h"
 #include "beside_program.h"
-#include "directories.h"
 #include "qres/credentials.h"
 #include "wall_clock.h"
 
