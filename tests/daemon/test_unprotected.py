@@ -379,6 +379,37 @@ def a_working_rule_that_loses_its_column_is_reported(site):
     rename_numbered_columns(site, is_running=True)
 
 
+def a_stream_that_alternates_between_tables_raises_nothing(site):
+    """Single rows never do, nor do blocks whose return is known from stored rows."""
+    path = site.folder / "box.csv"
+    path.touch()
+
+    def append_table(column, count):
+        now = time.strftime("%FT%TZ", time.gmtime(site.now_s))
+        with path.open("a") as file:
+            file.write(f"time,{column}\n" + f"{now},0\n" * count)
+        site.run(2, step_s=1)
+
+    def alternate(pause_s):
+        append_table("door", 1)
+        append_table("battery", 4)
+        for _ in range(4):
+            append_table("temp", 3)
+            site.run(pause_s)
+
+    site.configure("door: box:door = 1", "battery: box:battery > 5")
+    with (site.folder / "q.ini").open("a") as file:
+        file.write("[stream box]\nfollow = box.csv\n")
+    site.start("--config", "q.ini")
+    alternate(MINUTE)
+    alternate(5 * MINUTE)
+    site.stop()
+    site.start("--config", "q.ini")
+    alternate(5 * MINUTE)
+    alternate(5 * MINUTE)
+    expect([post for post in site.news(None) if post["kind"] == "missing"], [])
+
+
 def the_first_target_learns_of_earlier_problems(site):
     (site.folder / "q.ini").write_text("rule = typo: k:tmp > 5\n")
     site.start("--config", "q.ini")
@@ -637,6 +668,7 @@ CASES = [
     rules_that_cannot_fire_are_reported_once,
     a_rule_on_a_renamed_column_is_reported,
     a_working_rule_that_loses_its_column_is_reported,
+    a_stream_that_alternates_between_tables_raises_nothing,
     the_first_target_learns_of_earlier_problems,
     an_added_target_learns_of_active_problems,
     text_of_one_series_among_numbers_is_reported,

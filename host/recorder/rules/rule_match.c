@@ -509,6 +509,7 @@ static bool check_device(struct rule_set *set,
 static void note_field_present(struct rule_binding *binding,
                                struct rule_series *series,
                                const struct series_row *values) {
+    series->column_rows = 0; /* its stream may once have stored tables */
     if (series->absent_rows != 0 || values->field_count == 1) {
         series->present_rows = series->absent_rows = 0;
     } else if (series->present_rows < RULE_PRESENT_ROWS) {
@@ -517,23 +518,29 @@ static void note_field_present(struct rule_binding *binding,
     }
 }
 
-/* Returns the series that has missed this row, or NULL. */
-static struct rule_series *note_field_absent(struct rule_set *set,
-                                             const struct rule_binding *binding,
-                                             const struct rule_row *row,
-                                             struct qres_cell key) {
+/* A stream may alternate between tables, whose columns are then not lost. */
+static void note_column_present(struct rule_series *series) {
+    if (series->absent_rows == RULE_ABSENT_ROWS) {
+        series->column_rows = RULE_COLUMN_INTERMITTENT;
+    } else if (series->column_rows < RULE_COLUMN_ROWS) {
+        series->column_rows++;
+    }
+    series->absent_rows = 0;
+}
+
+static void note_field_absent(struct rule_set *set,
+                              const struct rule_binding *binding,
+                              const struct rule_row *row,
+                              struct qres_cell key) {
     char label[SERIES_LABEL_SIZE];
     struct rule_series *series;
 
     (void)series_name_label(binding->field, key, label);
     series = find_series(set, binding->rule, row->stream, label);
-    if (series == NULL || row->time_ms < series->last_ms) {
-        return NULL;
-    }
-    if (series->absent_rows < RULE_ABSENT_ROWS) {
+    if (series != NULL && series->absent_rows < RULE_ABSENT_ROWS &&
+        row->time_ms >= series->last_ms) {
         series->absent_rows++;
     }
-    return series;
 }
 
 /* The stream skips some rows, but a message needs the word of this one. */
@@ -567,7 +574,7 @@ static void check_fields(struct rule_set *set, struct rule_binding *binding,
         }
     }
     if (binding->counts_absences && !row->is_retained) {
-        (void)note_field_absent(set, binding, row, values->key);
+        note_field_absent(set, binding, row, values->key);
     }
 }
 
@@ -646,17 +653,13 @@ static void check_cells(struct rule_set *set,
             cell_unquote_into(&field.value.text, &set->unquoted) == QRES_OK) {
             series = check_field(set, binding, row, qres_cell_of(""), &field);
             if (series != NULL) {
-                series->present_rows = series->absent_rows = 0;
+                note_column_present(series);
             }
             is_wanted = binding->is_pattern;
         }
     }
-    /* A column is part of every row, so its absence needs no earlier count. */
-    series = is_wanted && !binding->is_pattern
-                 ? note_field_absent(set, binding, row, qres_cell_of(""))
-                 : NULL;
-    if (series != NULL) {
-        series->present_rows = RULE_PRESENT_ROWS;
+    if (is_wanted && !binding->is_pattern) {
+        note_field_absent(set, binding, row, qres_cell_of(""));
     }
 }
 

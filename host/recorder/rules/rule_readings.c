@@ -42,7 +42,8 @@ struct loss_survey {
 };
 
 static bool is_omitted(const struct rule_series *series) {
-    return series->present_rows == RULE_PRESENT_ROWS &&
+    return (series->present_rows == RULE_PRESENT_ROWS ||
+            series->column_rows == RULE_COLUMN_ROWS) &&
            series->absent_rows == RULE_ABSENT_ROWS;
 }
 

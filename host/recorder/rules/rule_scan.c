@@ -26,6 +26,7 @@ enum scan_field {
     SCAN_SINCE,
     SCAN_LAST,
     SCAN_WORST,
+    SCAN_COLUMN_ROWS,
     SCAN_STREAM,
     SCAN_SERIES,
     SCAN_VALUE,
@@ -45,12 +46,15 @@ struct rule_scan {
     const char *flags;   /* of rules: '1' has no saved series, '-' is done */
     const char *stream;
     struct display_names names;
-    struct u32_array levels; /* of each series */
+    struct u32_array levels;  /* of each series */
+    struct u32_array samples; /* likewise */
+    uint32_t table_rows;      /* of the stream */
 };
 
 static void keep_sample(struct rule_set *set, struct rule_series *series,
                         const struct rule_sample *sample) {
     struct u32_array *levels = &((struct rule_scan *)set)->levels;
+    struct u32_array *samples = &((struct rule_scan *)set)->samples;
     const struct rule_setting *setting = series->rule->setting;
     size_t number = (size_t)(series - set->state.series.items);
     /* A gate may have ended the condition that `clear` would continue. */
@@ -60,9 +64,11 @@ static void keep_sample(struct rule_set *set, struct rule_series *series,
 
     if (sample->is_unknown || sample->row->time_ms < series->last_ms ||
         !rule_probe_accept(set, series, sample) ||
+        ARRAY_PAD(samples, number + 1) != QRES_OK ||
         ARRAY_PAD(levels, number + 1) != QRES_OK) {
         return;
     }
+    samples->items[number]++;
     if (series->phase == RULE_OK || !is_met) {
         series->since_ms = sample->row->time_ms;
         series->worst = sample->number;
@@ -81,8 +87,19 @@ static void match_stored_row(void *context, const struct series_row *row,
     const struct rule_row origin = {.stream = scan->stream,
                                     .time_ms = row->time_ns / 1000000};
 
-    (void)is_table;
+    scan->table_rows += is_table;
     rule_set_put_series(&scan->set, &origin, row);
+}
+
+/* Tables with different columns are not visited in the order of their rows. */
+static int count_column_rows(const struct rule_scan *scan, size_t number) {
+    uint32_t count = scan->samples.items[number];
+
+    if (scan->table_rows == 0) {
+        return 0;
+    }
+    return count > scan->table_rows / 2 ? (int)rule_min(count, RULE_COLUMN_ROWS)
+                                        : RULE_COLUMN_INTERMITTENT;
 }
 
 static void scan_stream(struct rule_scan *scan, const char *stream) {
@@ -117,17 +134,19 @@ static void scan_stream(struct rule_scan *scan, const char *stream) {
         char worst[RULE_VALUE_SIZE];
         char value[RULE_VALUE_SIZE];
 
-        (void)printf("%zu\t%" PRIu32 "\t%" PRId64 "\t%" PRId64
-                     "\t%s\t%s\t%s\t%s\n",
-                     number_rule(set, series->rule), scan->levels.items[i],
-                     series->since_ms, series->last_ms,
-                     rule_number_text(series->worst, worst), stream,
-                     rule_state_subject(&set->state, series).series,
-                     rule_value_text(&series->value, value));
+        (void)printf(
+            "%zu\t%" PRIu32 "\t%" PRId64 "\t%" PRId64 "\t%s\t%d\t%s\t%s\t%s\n",
+            number_rule(set, series->rule), scan->levels.items[i],
+            series->since_ms, series->last_ms,
+            rule_number_text(series->worst, worst), count_column_rows(scan, i),
+            stream, rule_state_subject(&set->state, series).series,
+            rule_value_text(&series->value, value));
     }
     (void)fflush(stdout);
     rule_state_free(&set->state);
     ARRAY_FREE(&scan->levels);
+    ARRAY_FREE(&scan->samples);
+    scan->table_rows = 0;
 }
 
 int rule_scan_print(char **words) {
@@ -181,6 +200,7 @@ static void restore_value(struct rule_set *set, struct rule *rule,
                                  .meets_limit = level == 2};
     struct rule_series *series;
     int64_t since_ms;
+    int64_t column_rows;
     double worst;
 
     if (!scalar_parse_integer(fields[SCAN_LAST],
@@ -188,6 +208,8 @@ static void restore_value(struct rule_set *set, struct rule *rule,
                               ALERT_TIME_MAX_S * 1000, &row.time_ms) ||
         !scalar_parse_integer(fields[SCAN_SINCE], 0, row.time_ms, &since_ms) ||
         !scalar_read_real(qres_cell_of(fields[SCAN_WORST]), &worst) ||
+        !scalar_parse_integer(fields[SCAN_COLUMN_ROWS], 0,
+                              RULE_COLUMN_INTERMITTENT, &column_rows) ||
         entity_find(set->hook->behaviours, row.stream, fields[SCAN_SERIES])
                 .ended_s >= row.time_ms / 1000) {
         return;
@@ -203,6 +225,8 @@ static void restore_value(struct rule_set *set, struct rule *rule,
     series = rule_admit_series(set, rule, &sample, qres_cell_of(""),
                                fields[SCAN_SERIES]);
     if (series != NULL) {
+        series->column_rows =
+            (uint8_t)rule_max(series->column_rows, column_rows);
         rule_series_put_stored(set, series, &sample, since_ms, worst);
     }
 }

@@ -50,6 +50,8 @@ enum rule_loss { LOSS_NONE, LOSS_UNREPORTED, LOSS_REPORTED };
 
 /* A field that was in so many rows of its device, and then not, is gone. */
 enum { RULE_PRESENT_ROWS = 16, RULE_ABSENT_ROWS = 3 };
+/* A column is omitted after fewer rows, unless it has once left and returned. */
+enum { RULE_COLUMN_ROWS = 3, RULE_COLUMN_INTERMITTENT };
 
 /* After so many, dropouts are a habit, like those of an inverter at night. */
 enum { RULE_USUAL_DROPOUTS = 2 };
@@ -102,6 +104,7 @@ struct rule_series {
     bool has_unknowns; /* several since the last sample */
     bool follows_unknowns; /* several before it */
     uint8_t present_rows;  /* of its device, with this field among others */
+    uint8_t column_rows;   /* of its table, with this column */
     uint8_t absent_rows;   /* since then */
     uint8_t dropouts;      /* losses during which its device kept reporting */
     uint8_t
