@@ -57,6 +57,7 @@ static enum exit_code send_stream(const char *path,
     struct fault fault = {0};
     struct sample_set set;
     const struct sample_choice samples = choice_of_samples(options);
+    const char *output = options->udp != NULL ? options->link : options->output;
     int result = sample_input_load(&set, path, &samples, &fault);
 
     choice.one_way |= options->udp == NULL; /* nobody asks through a pipe */
@@ -74,7 +75,7 @@ static enum exit_code send_stream(const char *path,
     sample_set_close(&set);
     return result == QRES_OK
                ? EXIT_CODE_DONE
-               : fault_say(&fault, fault.is_output ? options->output : path);
+               : fault_say(&fault, fault.is_output ? output : path);
 }
 
 /* What was whole is kept, whatever was wrong with the rest or ended it. */
