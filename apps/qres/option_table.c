@@ -595,7 +595,13 @@ static const struct cli_section help_sections[] = {
 static const struct cli_program *const command_actions[COMMAND_COUNT] = {
     [COMMAND_SWARM] = &swarm_program};
 
+/* The nearest names would mislead: that of --for is --force. */
+static const char *const removed_options[] = {
+    "--for", "omit it and its value, and upgrade the file's readers",
+    "--release", "give the schema of an existing sensor with --schema", NULL};
+
 const struct cli_program qres_program = {
+    .removed = removed_options,
     .name = "qres",
     .commands = command_table,
     .command_count = COMMAND_COUNT,

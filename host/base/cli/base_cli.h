@@ -87,6 +87,8 @@ struct cli_program {
     size_t option_count;
     const struct cli_option_group *const *groups; /* follow `options` */
     size_t group_count;
+    /* NULL, or pairs of a removed option's name and its remedy, then NULL. */
+    const char *const *removed;
 
     /* Stores an OPTION_CUSTOM, or writes a message and returns false. */
     bool (*store)(void *target, const struct cli_option *option,

@@ -159,6 +159,13 @@ static bool reject_option(const struct cli_parser *parser, const char *word,
     struct cli_line *line = parser->line;
     struct near_word meant = {.typed = word, .size = size};
 
+    for (const char *const *pair = line->program->removed;
+         pair != NULL && *pair != NULL; pair += 2) {
+        if (strncmp(pair[0], word, size) == 0 && pair[0][size] == '\0') {
+            return complain(line, "option %s was removed; %s", pair[0],
+                            pair[1]);
+        }
+    }
     for (size_t i = 0; i < cli_option_count(program); i++) {
         char name[64];
 
