@@ -50,7 +50,7 @@ enum rule_loss { LOSS_NONE, LOSS_UNREPORTED, LOSS_REPORTED };
 
 /* A field that was in so many rows of its device, and then not, is gone. */
 enum { RULE_PRESENT_ROWS = 16, RULE_ABSENT_ROWS = 3 };
-/* A column is omitted after fewer rows, unless it has once left and returned. */
+/* A column requires fewer rows, unless it has once left and returned. */
 enum { RULE_COLUMN_ROWS = 3, RULE_COLUMN_INTERMITTENT };
 
 /* After so many, dropouts are a habit, like those of an inverter at night. */
