@@ -111,7 +111,12 @@ struct qres_options {
     uint64_t in_order;  /* 1: `read` is sequential, like a pipe */
     uint64_t only_qres; /* 1: reject input that is not a .qres file */
     const struct qres_text_hints *hints; /* copied; NULL: detect everything */
-    uint64_t later[2];                   /* reserved */
+    /*
+     * 1: a read that cannot return every requested row and value returns the
+     * readable part, and reports the rest through `notice`. 0: it fails.
+     */
+    uint64_t partial;
+    uint64_t later[1]; /* reserved */
 };
 
 /*

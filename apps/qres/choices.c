@@ -17,7 +17,8 @@ struct input_choice choice_of_input(const struct options *options) {
 struct qres_options choice_of_table(const struct options *options) {
     return (struct qres_options){.time = options->time,
                                  .time_format = options->time_format,
-                                 .hints = &options->hints};
+                                 .hints = &options->hints,
+                                 .partial = options->partial};
 }
 
 struct qres_options choice_of_reading(const struct options *options) {

@@ -256,6 +256,11 @@ static const struct cli_option option_table[] = {
      "select rows in which a tag, or a column of plain input, has this value; "
      "if repeated, all must match",
      FIELD(where), KNOWN_BY(QUERY), 0, OPTION_CUSTOM},
+    {"partial", NULL, NULL,
+     "use the readable rows of an input that is truncated or has malformed "
+     "rows, instead of failing",
+     FIELD(partial), KNOWN_BY(CAT) | KNOWN_BY(FORECAST) | DETECTORS, 0,
+     OPTION_FLAG},
     {"time", "A,B", NULL,
      "timestamp column, or a date column and a time column (default: detected)",
      FIELD(time), TABLE_READERS, 0, OPTION_TEXT},

@@ -186,6 +186,7 @@ struct options {
     bool npy;
     bool jsonl;
     bool filename;
+    bool partial;
     bool summary;
     bool published;
     bool help;

@@ -113,7 +113,8 @@ class Calls:
                 memory_max: int = 0, only_qres: bool = False,
                 header: Union[int, str, None] = None, skip: int = 0,
                 encoding: Optional[str] = None,
-                column_types: Optional[str] = None) -> Any:
+                column_types: Optional[str] = None,
+                partial: bool = False) -> Any:
         check_count("threads", threads)
         check_count("memory_max", memory_max)
         check_count("skip", skip)
@@ -127,6 +128,7 @@ class Calls:
         options.prior = self.text(prior, "prior")
         options.memory_max = memory_max
         options.only_qres = only_qres
+        options.partial = bool(partial)
         if header is not None or skip or encoding is not None or column_types:
             options.hints = hints = self.hints(header, skip, encoding)
             hints.column_types = self.text(column_types, "column_types")

@@ -33,6 +33,7 @@ static void put_reason(char *out, size_t size, const char *reason) {
         {"--channels", "channels"},
         {"--encoding", "encoding"},
         {"--header", "header"},
+        {"--partial", "partial"},
         {"--skip", "skip"},
         {"--type", "type"},
         {"--time", "time"}};
@@ -132,4 +133,17 @@ void files_notice_options(const struct qres_file *file, const char *text) {
 
     put_reason(worded, sizeof worded, text);
     files_notice(file, worded);
+}
+
+int files_incomplete(const struct qres_file *file, struct fault *fault,
+                     int result, const char *cause) {
+    char text[400];
+
+    if (file->options.partial == 0) {
+        return fault_set(fault, result, "%.170s; --partial reads the rest",
+                         cause);
+    }
+    (void)snprintf(text, sizeof text, "%s; the result is partial", cause);
+    files_notice_options(file, text);
+    return QRES_OK;
 }

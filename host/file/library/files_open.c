@@ -103,6 +103,9 @@ static int check_options(const struct qres_options *options,
                          "options: arrow must be NULL; write the stream to a "
                          "file with qres_arrow_write");
     }
+    if (options->partial > 1) {
+        return fault_set(fault, QRES_E_ARG, "options: partial must be 0 or 1");
+    }
     if (options->in_order > 1 || options->only_qres > 1 ||
         (options->in_order != 0 && options->read == NULL)) {
         return fault_set(fault, QRES_E_ARG,

@@ -133,6 +133,14 @@ int files_fail_early(const struct qres_options *options,
 void files_notice(const struct qres_file *file, const char *text);
 /* The same for a text that names options of the command. */
 void files_notice_options(const struct qres_file *file, const char *text);
+/*
+ * Decides about rows or values that a read cannot return: fails with `result`
+ * and names the option `partial`, or notifies if that option is set. `cause`
+ * states the problem in at most 170 bytes, and may name options of the command.
+ */
+QRES_MUST_CHECK int files_incomplete(const struct qres_file *file,
+                                     struct fault *fault, int result,
+                                     const char *cause);
 /* files_text.c: notifies once per file, unless the text is empty. */
 void files_warn_of_encoding(const struct qres_file *file, const char *text);
 void files_check_encoding(const struct qres_file *file,
