@@ -64,12 +64,12 @@ int source_format_read(const struct qres_schema *schema,
                                             : QRES_OK;
 }
 
-static unsigned rewrite_kind_of(const struct source_format *source) {
+unsigned source_rewrite_kind(const struct source_format *source) {
     return source->rewrite_size != 0 ? source->rewrite[0] & 15u : 0;
 }
 
 uint8_t source_json_depth(const struct source_format *source) {
-    return qres_kind_json_depth(rewrite_kind_of(source));
+    return qres_kind_json_depth(source_rewrite_kind(source));
 }
 
 bool source_is_json(const struct source_format *source) {
@@ -77,12 +77,12 @@ bool source_is_json(const struct source_format *source) {
 }
 
 bool source_is_json_array(const struct source_format *source) {
-    return qres_kind_is_array(rewrite_kind_of(source));
+    return qres_kind_is_array(source_rewrite_kind(source));
 }
 
 bool source_is_delimited(const struct source_format *source) {
     return !source_is_json(source) &&
-           rewrite_kind_of(source) != QRES_REWRITE_SPACES;
+           source_rewrite_kind(source) != QRES_REWRITE_SPACES;
 }
 
 enum qres_form source_form(const struct source_format *source) {
@@ -93,7 +93,7 @@ enum qres_form source_form(const struct source_format *source) {
 }
 
 bool source_has_layouts(const struct source_format *source) {
-    return rewrite_kind_of(source) == QRES_REWRITE_LAYOUT;
+    return source_rewrite_kind(source) == QRES_REWRITE_LAYOUT;
 }
 
 const char *source_suffix(enum source_kind kind) {

@@ -52,6 +52,8 @@ enum qres_form source_form(const struct source_format *source);
 uint8_t source_json_depth(const struct source_format *source);
 /* Whether the table's last column stores the layout of rows, and no data. */
 bool source_has_layouts(const struct source_format *source);
+/* The kind in its rewrite record (spec/table.md 8); 0 without one. */
+unsigned source_rewrite_kind(const struct source_format *source);
 /* ".raw", ".npy", ".csv"; and the kind that a name ends in, or COUNT. */
 const char *source_suffix(enum source_kind kind);
 enum source_kind source_by_name(const char *path);

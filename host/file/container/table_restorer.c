@@ -34,6 +34,7 @@ static int read_dialect(struct table_restorer *table,
                         "corrupt SCHEMA chunk: invalid CSV dialect");
     }
     table->dialect.json_depth = source_json_depth(&source);
+    table->dialect.rewrite_kind = (uint8_t)source_rewrite_kind(&source);
     if (qres_table_group_open(&table->group, table->dialect.columns) !=
         QRES_OK) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
@@ -68,13 +69,57 @@ static int read_shape(struct table_restorer *table,
                      (unsigned)index);
 }
 
+static bool is_padded_shape(const struct qres_shape *shape) {
+    return (shape->prefix.size != 0 && shape->prefix.text[0] == ' ') ||
+           (shape->suffix.size != 0 &&
+            shape->suffix.text[shape->suffix.size - 1] == ' ') ||
+           (shape->dress.pad != 0 && shape->dress.pad != QRES_PAD_ZEROS);
+}
+
+static bool is_padded_name(const struct qres_dialect *dialect, uint32_t index) {
+    struct qres_cell head = qres_buffer_view(&dialect->head);
+    struct qres_span name = dialect->names.items[index];
+    bool is_quoted = qres_cell_byte(head, (size_t)name.from - 1) == '"';
+
+    return qres_cell_byte(head, (size_t)name.from - 1 - is_quoted) == ' ' ||
+           qres_cell_byte(head, name.from + name.size + is_quoted) == ' ';
+}
+
+/*
+ * Padding is a convention of the file if half of the names have it, or half of
+ * the columns of numbers. The first column follows no delimiter.
+ */
+static void find_conventions(struct table_restorer *table) {
+    struct qres_dialect *dialect = &table->dialect;
+    int names = 0;
+    int numbers = 0;
+    bool has_padded_number = false;
+
+    for (uint32_t i = 0; i < dialect->columns; i++) {
+        const struct qres_shape *shape = &table->group.column[i].shape;
+
+        if (i < dialect->names.count) {
+            names += is_padded_name(dialect, i) ? 1 : -(i != 0);
+        }
+        if (shape->kind < QRES_SHAPE_WORDS) {
+            dialect->leads_with_value |= i == 0;
+            has_padded_number |= is_padded_shape(shape);
+            numbers += is_padded_shape(shape) ? 1 : -(i != 0);
+        }
+    }
+    dialect->is_padded = dialect->columns > 1 && dialect->json_depth == 0 &&
+                         ((dialect->names.count != 0 && names >= 0) ||
+                          (has_padded_number && numbers >= 0));
+}
+
 int table_restorer_schema(struct table_restorer *table,
                           const struct file_reader *reader,
                           struct fault *fault) {
     const struct qres_schema *schema = &reader->schema;
+    bool is_first = !table->begun;
     int result = QRES_OK;
 
-    if (!table->begun) {
+    if (is_first) {
         result = read_dialect(table, reader, fault);
     }
     if (result == QRES_OK &&
@@ -86,6 +131,9 @@ int table_restorer_schema(struct table_restorer *table,
     }
     for (uint32_t i = 0; result == QRES_OK && i < table->dialect.columns; i++) {
         result = read_shape(table, reader, i, fault);
+    }
+    if (result == QRES_OK && is_first) {
+        find_conventions(table);
     }
     return result;
 }

@@ -191,7 +191,7 @@ static int take_cell(void *context, uint32_t row, uint32_t column,
 
     if (column == QRES_TABLE_ODD) {
         rows->states[row] =
-            qres_layout_is_filler(rows->dialect, cell) ? TIME_BLANK : TIME_ODD;
+            qres_line_is_extra(rows->dialect, cell) ? TIME_BLANK : TIME_ODD;
         return QRES_OK;
     }
     keep_piece(rows, column, cell);

@@ -258,7 +258,7 @@ static int spool_line(void *context, uint32_t row, struct qres_cell line,
         return spool_restored(spool, line, false);
     }
     if (!is_malformed ||
-        qres_layout_is_filler(&spool->groups.table.dialect, line)) {
+        qres_line_is_extra(&spool->groups.table.dialect, line)) {
         bypass->next_row += !is_malformed;
         return spool_restored(spool, line, false);
     }

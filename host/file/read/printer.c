@@ -30,6 +30,9 @@ static inline int keep_cell_text(struct printer *printer, struct qres_cell cell,
                                  struct qres_span *span) {
     size_t from = texts->size;
 
+    if (printer->table.dialect.is_padded) {
+        cell = qres_cell_trim(cell, " ", " ");
+    }
     RETURN_IF_ERROR(table_encoding_put(&printer->encoding, cell, texts));
     *span = (struct qres_span){(uint32_t)from, (uint32_t)(texts->size - from)};
     if (printer->spelled.how.swaps && span->size != 0) {
@@ -51,9 +54,9 @@ static int take_cell(void *context, uint32_t row, uint32_t column,
     if (!printer->mask[row]) {
         return QRES_OK;
     }
-    if (column == QRES_TABLE_ODD) { /* a blank line is not a row */
+    if (column == QRES_TABLE_ODD) {
         printer->counts->odd_rows +=
-            !qres_layout_is_filler(&printer->table.dialect, cell);
+            !qres_line_is_extra(&printer->table.dialect, cell);
         return QRES_OK;
     }
     RETURN_IF_ERROR(keep_cell_text(printer, cell, &printer->texts,

@@ -410,7 +410,6 @@ void day_bounds_join(struct day_bounds *bounds, const struct day_bounds *next) {
 
 bool day_reader_bounds(struct day_reader *reader, struct day_bounds *bounds) {
     const struct query_instant *time = &reader->clock.previous;
-    uint64_t malformed = reader->counts.odd_rows;
 
     *bounds = (struct day_bounds){.first = {INT64_MAX, INT64_MAX},
                                   .last = {INT64_MIN, INT64_MIN}};
@@ -428,7 +427,7 @@ bool day_reader_bounds(struct day_reader *reader, struct day_bounds *bounds) {
         return true;
     }
     /* A malformed row has no cells here, so it may be at any time. */
-    if (reader->counts.odd_rows != malformed) {
+    if (reader->printer.table.group.odd.size > 1) {
         bounds->needs_previous = true;
         bounds->first = (struct query_instant){INT64_MIN, INT64_MIN};
         bounds->last = (struct query_instant){INT64_MAX - 1, INT64_MAX - 1};

@@ -275,7 +275,8 @@ int qres_layout_columns_sample(struct qres_layout_columns *columns,
         result = qres_split_line(&line, rows, columns->dialect->separator);
         rows.text += line.row.size;
         rows.size -= line.row.size;
-        if (result == QRES_OK && line.row.cells > 1) {
+        if (result == QRES_OK && line.row.cells > 1 &&
+            (i == 0 || line.row.ending != QRES_ENDING_NONE)) {
             bool has_values = tally_row(tallies, columns->names.count, &line);
 
             /* This may be the next header row. */

@@ -193,7 +193,7 @@ static int take_line(void *context, enum qres_tracked_kind kind,
     if (kind == QRES_TRACKED_ROW) {
         return put_row(converter, text);
     }
-    if (kind == QRES_TRACKED_HEAD || kind == QRES_TRACKED_BLANK) {
+    if (kind == QRES_TRACKED_HEAD || kind == QRES_TRACKED_EXTRA) {
         return keep_before(converter, text);
     }
     converter->malformed += kind == QRES_TRACKED_MALFORMED;

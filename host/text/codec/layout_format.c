@@ -148,7 +148,7 @@ int qres_layout_parse(struct qres_row_layout *layout, struct qres_cell cell,
     return result;
 }
 
-static int put_unescaped(struct qres_buffer *out, struct qres_cell text) {
+int qres_layout_put_unescaped(struct qres_buffer *out, struct qres_cell text) {
     int result = QRES_OK;
 
     for (size_t i = 0; result == QRES_OK && i < text.size; i++) {
@@ -179,7 +179,7 @@ static int restore_cells(struct qres_layout_restorer *restorer,
     const uint32_t *order = layout->order.items;
 
     if (result == QRES_OK) {
-        result = put_unescaped(out, layout->before);
+        result = qres_layout_put_unescaped(out, layout->before);
     }
     for (uint32_t i = 0; result == QRES_OK && i < layout->cells; i++) {
         if (i != 0) {
@@ -217,7 +217,8 @@ static int restore_row(struct qres_layout_restorer *restorer,
     if (row->cells != 1) {
         result = restore_cells(restorer, record, text, out);
     } else if (size != 0) {
-        result = put_unescaped(out, (struct qres_cell){text + 1, size - 1});
+        result = qres_layout_put_unescaped(
+            out, (struct qres_cell){text + 1, size - 1});
         ending = text[0] == QRES_LAYOUT_PIECE ? 0 : ending;
     }
     return result == QRES_OK ? qres_buffer_put(out, text + size, ending)

@@ -9,7 +9,8 @@
 
 #include <string.h>
 
-#define SCAN_ROWS 256
+#define SCAN_ROWS   256
+#define FOOTER_ROWS 16 /* at the end of a text, which are always examined */
 
 static struct qres_span *spans_of(const struct qres_row_reader *group,
                                   uint32_t columns, uint32_t row) {
@@ -72,7 +73,7 @@ static int take_line(void *context, enum qres_tracked_kind kind,
     const struct qres_row *cut = &tracker->line.row;
     uint64_t row = guard->next++;
     bool is_misplaced = kind != QRES_TRACKED_HEAD &&
-                        kind != QRES_TRACKED_BLANK &&
+                        kind != QRES_TRACKED_EXTRA &&
                         !qres_layout_tracker_is_in_order(tracker);
 
     guard->ragged += kind == QRES_TRACKED_ROW && !is_misplaced &&
@@ -89,7 +90,8 @@ static int take_line(void *context, enum qres_tracked_kind kind,
                              text.text[text.size - 1] == '\n' &&
                              text.text[text.size - 2] != '\r';
     }
-    if ((kind == QRES_TRACKED_HEAD || is_misplaced) &&
+    if ((kind == QRES_TRACKED_HEAD || kind == QRES_TRACKED_EXTRA ||
+         is_misplaced) &&
         row >= guard->group_start) {
         mark_malformed(guard, (uint32_t)(row - guard->group_start));
     }
@@ -131,8 +133,10 @@ static uint32_t skip_data(const struct qres_layout_guard *guard, uint32_t row) {
     const uint8_t *text = group->text.data;
     uint32_t end = group->rows;
     const uint8_t *odd = group->odd.data;
-    bool has_header = tracker->columns.dialect->header;
 
+    if (group->ended && group->used == group->text.size) {
+        end -= end < FOOTER_ROWS ? end : FOOTER_ROWS;
+    }
     if (tracker->held.size != 0 || tracker->names.size != 0 ||
         tracker->key >= columns ||
         (guard->visit != NULL && guard->differs &&
@@ -144,7 +148,7 @@ static uint32_t skip_data(const struct qres_layout_guard *guard, uint32_t row) {
          row < end && odd[row] == 0; row++, at += columns) {
         struct qres_cell key = {text + spans[at].from, spans[at].size};
 
-        if (has_header && !(has_values && is_plain_value(key)) &&
+        if (!(has_values && is_plain_value(key)) &&
             !qres_layout_tracker_is_data(tracker, key)) {
             break;
         }
@@ -194,12 +198,18 @@ int qres_layout_guard_check(struct qres_layout_guard *guard,
         uint32_t next = skip_data(guard, row);
 
         guard->next += next - row;
+        tracker->follows_extra &= next == row;
         for (; guard->visit != NULL && row < next; row++) {
             RETURN_IF_ERROR(visit_data_row(guard, row));
         }
         row = next;
         if (row < group->rows) {
             result = qres_layout_track_row(tracker, group, columns, row);
+        }
+        /* A line that is held may be reported after its row group. */
+        if (result == QRES_OK && row < group->rows && tracker->held.size != 0 &&
+            qres_layout_tracker_is_extra(tracker)) {
+            mark_malformed(guard, row);
         }
     }
     if (result == QRES_OK && guard->is_sampled && group->ended &&

@@ -45,31 +45,6 @@ static int split(const struct qres_layout_tracker *tracker,
 
 /* ---- the first preamble ---------------------------------------------- */
 
-static struct qres_cell trim_line(struct qres_cell line) {
-    return qres_cell_trim(qres_line_unmarked(line), "", "\r\n");
-}
-
-/* Whether a line of the preamble equals `text`, or begins with it. */
-static bool find_in_head(const struct qres_dialect *dialect,
-                         struct qres_cell text, bool is_prefix) {
-    for (size_t at = 0; at < dialect->head.size;) {
-        struct qres_cell line = trim_line(
-            qres_text_next_line(qres_buffer_view(&dialect->head), &at));
-
-        line.size = is_prefix && line.size > text.size ? text.size : line.size;
-        if (qres_cell_same(line, text)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool qres_layout_is_filler(const struct qres_dialect *dialect,
-                           struct qres_cell line) {
-    return qres_cell_is_blank(line) || line.text[0] == QRES_LAYOUT_HEAD ||
-           find_in_head(dialect, trim_line(line), false);
-}
-
 /* Whether a line of the first preamble has the same first cell. */
 static bool has_preamble_key(const struct qres_layout_tracker *tracker) {
     const struct qres_split_line *line = &tracker->line;
@@ -79,7 +54,7 @@ static bool has_preamble_key(const struct qres_layout_tracker *tracker) {
         return false;
     }
     key.size = line->spans.items[0].size + 1;
-    return find_in_head(tracker->columns.dialect, trim_line(key), true);
+    return qres_preamble_has_line(tracker->columns.dialect, key, true);
 }
 
 /* A comment, or a line of the first preamble with any values after its key. */
@@ -87,8 +62,8 @@ static bool is_preamble(const struct qres_layout_tracker *tracker) {
     const struct qres_split_line *line = &tracker->line;
 
     return qres_line_has_hash(line->text) ||
-           find_in_head(tracker->columns.dialect, trim_line(line->text),
-                        false) ||
+           qres_preamble_has_line(tracker->columns.dialect, line->text,
+                                  false) ||
            (qres_form_is_value(column_at(tracker, 0)->form) &&
             has_preamble_key(tracker));
 }
@@ -117,8 +92,9 @@ bool qres_layout_tracker_is_data(const struct qres_layout_tracker *tracker,
     key = qres_cell_bare(key);
     return columns->has_values
                ? qres_cell_is_value(key)
-               : qres_layout_columns_find(columns, qres_first_name(key)) ==
-                     COLUMN_NONE;
+               : !qres_cell_has_only(key, "-=") &&
+                     qres_layout_columns_find(columns, qres_first_name(key)) ==
+                         COLUMN_NONE;
 }
 
 /* "pump,NaN" is a row, but "Day 2," may be a title if the table has one. */
@@ -143,7 +119,8 @@ static bool is_data(const struct qres_layout_tracker *tracker) {
 
     if (!tracker->columns.has_values) {
         return line->filled != 0 &&
-               qres_layout_tracker_is_data(tracker, qres_split_cell(line, 0));
+               qres_layout_columns_find(
+                   &tracker->columns, qres_split_name(line, 0)) == COLUMN_NONE;
     }
     return qres_form_is_value(form_at(line, tracker->key)) ||
            (line->row.cells >= count &&
@@ -208,13 +185,86 @@ static bool is_usual(const struct qres_layout_tracker *tracker) {
             tracker->last_sizes.data[row->cells - 1] == 0);
 }
 
+/* Whether a cell is the beginning of an ISO timestamp, and not a whole one. */
+static bool is_cut_timestamp(struct qres_cell cell) {
+    static const char pattern[] = "0000-00-00 00:00:0";
+
+    for (size_t i = 0; i < cell.size; i++) {
+        uint8_t byte = cell.text[i] == 'T' ? ' ' : cell.text[i];
+
+        if (i == strlen(pattern) ||
+            (is_ascii_digit(byte) ? '0' : byte) != pattern[i]) {
+            return false;
+        }
+    }
+    return cell.size != 0 && cell.size != 10 && cell.size != 16;
+}
+
+/* Whether a last line with all cells ends in zero bytes or a cut timestamp. */
+static bool is_cut_off(const struct qres_layout_tracker *tracker) {
+    const struct qres_split_line *line = &tracker->line;
+    uint32_t last = order_count(tracker) - 1;
+    struct qres_cell cell = qres_split_cell(line, last);
+
+    return line->row.ending == QRES_ENDING_NONE &&
+           line->row.cells == last + 1 &&
+           (line->text.text[line->text.size - 1] == 0 ||
+            (cell.size < column_at(tracker, last)->size &&
+             is_cut_timestamp(cell)));
+}
+
+bool qres_layout_tracker_is_extra(const struct qres_layout_tracker *tracker) {
+    const struct qres_dialect *dialect = tracker->columns.dialect;
+    const struct qres_split_line *line = &tracker->line;
+    bool has_times = column_at(tracker, tracker->key)->form == QRES_CELL_TIME;
+    bool has_text = false; /* in a column of text */
+    uint32_t at = 0;
+    struct qres_cell label;
+    enum qres_extra kind;
+
+    if (line->row.irregular || line->filled > order_count(tracker)) {
+        return false;
+    }
+    if (is_cut_off(tracker)) {
+        return qres_extra_classify(dialect, line->text) != QRES_EXTRA_NONE;
+    }
+    if (has_times && form_at(line, tracker->key) == QRES_CELL_TIME) {
+        return false;
+    }
+    for (uint32_t i = line->filled; i-- > 0;) {
+        if (qres_split_cell(line, i).size != 0) {
+            has_text |= column_at(tracker, i)->form >= QRES_CELL_MIXED;
+            at = i;
+        }
+    }
+    label = qres_split_cell(line, at);
+    kind = qres_cell_is_value(label) ? QRES_EXTRA_NONE
+                                     : qres_extra_classify(dialect, line->text);
+    if (kind == QRES_EXTRA_WORDS) {
+        return !has_text && (column_at(tracker, at)->form == QRES_CELL_TIME ||
+                             qres_cell_has(label, ' '));
+    }
+    if (kind != QRES_EXTRA_TOTAL && kind != QRES_EXTRA_FOOTER) {
+        return kind == QRES_EXTRA_RULE;
+    }
+    if (qres_form_is_value(column_at(tracker, at)->form) ||
+        qres_cell_starts_time_name(qres_dialect_column(dialect, at))) {
+        return qres_cell_role_of(label) == QRES_ROLE_WORD;
+    }
+    /* Among labels, it takes a missing timestamp to tell a site from a sum. */
+    return has_times && qres_split_cell(line, tracker->key).size == 0 &&
+           (kind == QRES_EXTRA_TOTAL || tracker->follows_extra ||
+            line->filled == 1);
+}
+
 static int report_line(struct qres_layout_tracker *tracker) {
     const struct qres_split_line *line = &tracker->line;
     uint32_t count = order_count(tracker);
     enum qres_tracked_kind kind = QRES_TRACKED_MALFORMED;
 
-    if (line->row.cells == 1 && qres_cell_is_blank(line->text)) {
-        kind = QRES_TRACKED_BLANK;
+    tracker->follows_extra = qres_layout_tracker_is_extra(tracker);
+    if (tracker->follows_extra) {
+        kind = QRES_TRACKED_EXTRA;
     } else if (tracker->is_unmatched) {
         kind = QRES_TRACKED_UNMATCHED;
     } else if (line->row.irregular || line->filled > count) {

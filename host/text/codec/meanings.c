@@ -594,7 +594,7 @@ void qres_meanings_skip_reals(struct qres_meanings *meanings,
     }
 }
 
-/* Readers return the members of malformed rows that are JSON objects. */
+/* Readers split the stored lines that are JSON objects or have padded quotes. */
 static int note_objects(struct qres_meanings *meanings,
                         const struct qres_roll *odd,
                         const struct qres_buffer *text) {
@@ -604,12 +604,18 @@ static int note_objects(struct qres_meanings *meanings,
     int result = spans != NULL ? QRES_OK : QRES_E_MEMORY;
 
     for (size_t row = 0; result == QRES_OK && row < odd->count; row++) {
-        result = qres_json_row_cut(
-            meanings->dialect, qres_roll_text(odd, text, row), &object, spans);
+        struct qres_cell line = qres_roll_text(odd, text, row);
+
+        if (meanings->dialect->json_depth != 0 ||
+            !qres_row_cut_padded(line, meanings->dialect->separator, spans,
+                                 columns)) {
+            result = qres_json_row_cut(meanings->dialect, line, &object, spans);
+            line = qres_buffer_view(&object);
+        }
         for (uint32_t i = 0; result == QRES_OK && i < columns; i++) {
             qres_meanings_cell(
                 meanings, i,
-                (struct qres_cell){object.data + spans[i].from, spans[i].size});
+                (struct qres_cell){line.text + spans[i].from, spans[i].size});
         }
         result = result == QRES_E_RANGE ? QRES_OK : result;
     }
@@ -624,8 +630,7 @@ int qres_meanings_take(struct qres_meanings *meanings,
     struct qres_roll odd = {0};
     int result = qres_odd_rows_open(&odd, group, &text);
 
-    if (result == QRES_OK && odd.count != 0 &&
-        meanings->dialect->json_depth != 0) {
+    if (result == QRES_OK && odd.count != 0) {
         result = note_objects(meanings, &odd, &text);
     }
     for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {

@@ -159,8 +159,8 @@ static size_t lead_size(struct qres_cell line) {
 }
 
 /*
- * Cells of an odd row that is one of the table but for its line ending; NULL:
- * it is not.
+ * Cells of an odd row that is one of the table but for its line ending, or for
+ * spaces around quotes; NULL: it is not.
  */
 static const struct qres_span *cut_odd(struct qres_table_decoder *decoder,
                                        struct qres_cell line, bool has_lead) {
@@ -169,6 +169,10 @@ static const struct qres_span *cut_odd(struct qres_table_decoder *decoder,
     struct qres_span *spans = decoder->spans.items;
     struct qres_row row;
 
+    if (decoder->dialect->json_depth == 0 &&
+        qres_row_cut_padded(line, cut.separator, spans, columns)) {
+        return spans;
+    }
     return columns != 0 && line.size != 0 &&
                    qres_row_cut(&row, &cut, line.text, line.size, spans,
                                 columns) &&

@@ -118,9 +118,9 @@ void qres_layout_columns_free(struct qres_layout_columns *columns);
  */
 
 enum qres_tracked_kind {
-    QRES_TRACKED_ROW, /* `line` has its cells, and `order` their columns */
-    QRES_TRACKED_BLANK,
-    QRES_TRACKED_HEAD,      /* a repeated header row, its preamble or units */
+    QRES_TRACKED_ROW,   /* `line` has its cells, and `order` their columns */
+    QRES_TRACKED_EXTRA, /* a blank line, a footer or the like */
+    QRES_TRACKED_HEAD,  /* a repeated header row, its preamble or units */
     QRES_TRACKED_UNMATCHED, /* below a header row with too many columns */
     QRES_TRACKED_MALFORMED
 };
@@ -140,6 +140,7 @@ struct qres_layout_tracker {
     uint32_t headers;       /* repeated header rows so far */
     uint32_t key;           /* position of a cell that has a value in rows */
     bool is_unmatched;      /* `order` is incomplete */
+    bool follows_extra;     /* the line that was reported last is one */
 
     struct qres_buffer held;  /* per line: uint32_t size, text */
     struct qres_buffer names; /* the best header row among them; or empty */
@@ -152,9 +153,15 @@ struct qres_layout_tracker {
     struct qres_buffer last_sizes;
 };
 
-/* Whether a malformed row is blank or repeats a header, and so has no data. */
-bool qres_layout_is_filler(const struct qres_dialect *dialect,
-                           struct qres_cell line);
+/* ==== Extra lines (extra_lines.c) ========================================= */
+
+/*
+ * Whether a line that is stored among the malformed rows is an ordinary extra
+ * of an export, such as a blank row, a repeated header row, a footer or an
+ * unfinished last line. The line includes its ending, if it has one.
+ */
+bool qres_line_is_extra(const struct qres_dialect *dialect,
+                        struct qres_cell line);
 
 /* ==== Layout guard (layout_guard.c) ======================================= */
 
@@ -191,7 +198,7 @@ struct qres_layout_guard {
 /* The dialect must outlive the guard, and the guard must not move. */
 QRES_MUST_CHECK int qres_layout_guard_open(struct qres_layout_guard *guard,
                                            const struct qres_dialect *dialect);
-/* Marks the group's header lines and misplaced rows as malformed rows. */
+/* Keeps the group's header lines, extras and misplaced rows as whole lines. */
 QRES_MUST_CHECK int qres_layout_guard_check(struct qres_layout_guard *guard,
                                             struct qres_row_reader *group);
 /* Checks a whole text, including its preamble. */

@@ -36,6 +36,8 @@ QRES_MUST_CHECK int qres_layout_put_order(struct qres_buffer *out,
 QRES_MUST_CHECK int qres_layout_put_escaped(struct qres_buffer *out,
                                             struct qres_cell text,
                                             uint8_t separator);
+QRES_MUST_CHECK int qres_layout_put_unescaped(struct qres_buffer *out,
+                                              struct qres_cell text);
 /* QRES_E_DATA if the cell is not a layout of that many columns. */
 QRES_MUST_CHECK int qres_layout_parse(struct qres_row_layout *layout,
                                       struct qres_cell cell, uint32_t columns);
@@ -108,9 +110,30 @@ qres_layout_tracker_end(struct qres_layout_tracker *tracker);
 /* Whether a complete row with this cell at position `key` is a data row. */
 bool qres_layout_tracker_is_data(const struct qres_layout_tracker *tracker,
                                  struct qres_cell key);
+/* Whether `line` is an extra that would otherwise be taken for a row. */
+bool qres_layout_tracker_is_extra(const struct qres_layout_tracker *tracker);
 /* Whether the cells are in the order of the first header row. */
 bool qres_layout_tracker_is_in_order(const struct qres_layout_tracker *tracker);
 void qres_layout_tracker_free(struct qres_layout_tracker *tracker);
+
+/* ==== Extra lines (extra_lines.c) ========================================= */
+
+enum qres_extra {
+    QRES_EXTRA_NONE,
+    QRES_EXTRA_RULE, /* blank, or only delimiters and dashes */
+    QRES_EXTRA_TOTAL,
+    QRES_EXTRA_FOOTER, /* another usual footer, or a comment */
+    QRES_EXTRA_WORDS,  /* a title, a note or units */
+    QRES_EXTRA_HEAD,   /* another line that the preamble has */
+    QRES_EXTRA_UNFINISHED
+};
+
+/* For a line of the original text that is not a row, with its ending. */
+enum qres_extra qres_extra_classify(const struct qres_dialect *dialect,
+                                    struct qres_cell line);
+/* Whether a line of the preamble equals `text`, or begins with it. */
+bool qres_preamble_has_line(const struct qres_dialect *dialect,
+                            struct qres_cell text, bool is_prefix);
 
 /* ==== Layout guard (layout_guard.c) ======================================= */
 

@@ -189,7 +189,7 @@ static bool is_new_note(const struct union_rows *rows) {
     const struct qres_layout_tracker *tracker = &rows->guard.tracker;
     struct qres_cell text = rows->guard.tracked;
 
-    return !qres_layout_is_filler(&rows->dialect, text) &&
+    return !qres_line_is_extra(&rows->dialect, text) &&
            !qres_cell_same(text, qres_buffer_view(&tracker->names)) &&
            !(tracker->columns.has_units &&
              qres_cell_same(text, qres_buffer_view(&tracker->units)) &&
@@ -237,7 +237,7 @@ static int visit_joined_line(void *context, enum qres_tracked_kind kind,
     part->drops_notes |= kind == QRES_TRACKED_HEAD && is_new_note(rows);
     if (kind == QRES_TRACKED_HEAD || part->is_truncated ||
         repeats_kept_head(rows, line) ||
-        (kind == QRES_TRACKED_BLANK && width > 1)) {
+        (kind == QRES_TRACKED_EXTRA && width > 1)) {
         part->is_clean = false;
         return QRES_OK;
     }

@@ -83,6 +83,12 @@ static struct probe probe_rows(const struct qres_cut *cut, const uint8_t *text,
         if (!qres_line_has_unquoted((struct qres_cell){text + at, row.size},
                                     cut->separator)) {
             row.cells = 1;
+        } else if (cut->separator != 0 && memchr(text + at, '"', row.size)) {
+            /* Spaces may surround the quotes of a cell. */
+            row.cells = (uint32_t)qres_row_count_cells(
+                qres_cell_trim((struct qres_cell){text + at, row.size}, "",
+                               "\r\n"),
+                cut->separator);
         }
         counts[probe.rows++] = row.cells;
         probe.crlf += row.ending == QRES_ENDING_CRLF;

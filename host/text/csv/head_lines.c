@@ -268,6 +268,21 @@ static bool is_assignment(struct qres_cell key) {
     return false;
 }
 
+static bool is_other_text(struct qres_cell cell, struct qres_cell other) {
+    return !qres_cell_same(cell, other);
+}
+
+static bool has_word_above_time(const struct head_lines *lines,
+                                uint32_t index) {
+    for (uint32_t i = 0; lines->profile.has_times && i < lines->columns; i++) {
+        if (lines->column[i].role == QRES_ROLE_DATE) {
+            return qres_cell_role_of(head_cell(lines, index, i)) ==
+                   QRES_ROLE_WORD;
+        }
+    }
+    return false;
+}
+
 struct qres_line_facts head_facts(const struct head_lines *lines,
                                   uint32_t index) {
     const struct head_line *line = &lines->all.items[index];
@@ -279,6 +294,8 @@ struct qres_line_facts head_facts(const struct head_lines *lines,
                                     .key = cells[0],
                                     .key_role = qres_cell_role_of(cells[0])};
     uint8_t first = qres_cell_byte(line->text, 0);
+    bool may_be_names =
+        line->cells == lines->columns && has_word_above_time(lines, index);
 
     for (uint32_t i = 0; i < line->cells; i++) {
         struct qres_cell cell = cells[i];
@@ -290,7 +307,11 @@ struct qres_line_facts head_facts(const struct head_lines *lines,
         facts.has_lone_sign |=
             cell.text[0] == ':' ||
             (cell.text[0] == '=' && !qres_cell_has(cell, '"'));
-        compare_cell(&facts, lines, i, cell);
+        /* A header row may repeat what all rows have, as a report's name. */
+        if (!may_be_names || lines->profile.row_count < 2 ||
+            is_in_column(lines, i, cell, is_other_text)) {
+            compare_cell(&facts, lines, i, cell);
+        }
         /* Numbers beside the table are settings. */
         if (lines->column[i].role != QRES_ROLE_NULL ||
             qres_cell_role_of(cell) != QRES_ROLE_NUMBER) {

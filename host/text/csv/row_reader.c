@@ -299,6 +299,32 @@ bool qres_row_is_quoted(struct qres_cell cell) {
            skip_quoted(cell.text, cell.size, 0) == cell.size;
 }
 
+bool qres_row_cut_padded(struct qres_cell line, uint8_t separator,
+                         struct qres_span *spans, uint32_t count) {
+    const struct qres_cut cut = {separator, false, true};
+    struct qres_cell rest = qres_cell_trim(line, "", "\r\n");
+    struct qres_cell cell;
+    struct qres_row row;
+
+    if (count < 2 || !qres_cell_has(line, '"') ||
+        (qres_row_cut(&row, &cut, line.text, line.size, NULL, 0) &&
+         !row.irregular && row.cells <= count)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (!qres_row_next_cell(&rest, separator, &cell)) {
+            return false;
+        }
+        cell = qres_cell_trim(cell, " ", " ");
+        if (qres_cell_byte(cell, 0) == '"' && !qres_row_is_quoted(cell)) {
+            return false;
+        }
+        spans[i] = (struct qres_span){(uint32_t)(cell.text - line.text),
+                                      (uint32_t)cell.size};
+    }
+    return rest.text == NULL;
+}
+
 /* ---- the stream ------------------------------------------------------ */
 
 int qres_row_reader_fill(struct qres_row_reader *rows_in, size_t size) {

@@ -55,6 +55,12 @@ bool qres_row_cut(struct qres_row *row, const struct qres_cut *cut,
 bool qres_row_next_cell(struct qres_cell *row, uint8_t separator,
                         struct qres_cell *cell);
 size_t qres_row_count_cells(struct qres_cell row, uint8_t separator);
+/*
+ * Cuts a line that has `count` cells only if spaces may surround the quotes of
+ * a cell. The spans exclude all such padding.
+ */
+bool qres_row_cut_padded(struct qres_cell line, uint8_t separator,
+                         struct qres_span *spans, uint32_t count);
 /* Whether the cell is in quotes, and those inside it are doubled. */
 bool qres_row_is_quoted(struct qres_cell cell);
 
@@ -313,6 +319,8 @@ bool qres_cell_is_unit(struct qres_cell cell);
 bool qres_cell_is_name(struct qres_cell cell);
 /* Is a usual name of a timestamp column. */
 bool qres_cell_is_time_name(struct qres_cell cell);
+/* Begins with such a name: "Time (s)", "Date/Time". */
+bool qres_cell_starts_time_name(struct qres_cell cell);
 /* A unit, type, date pattern or rule; stricter than qres_cell_is_unit. */
 bool qres_cell_describes_column(struct qres_cell cell);
 /* The offset of the comma in a number such as -12,5 or 1,5e-3; otherwise 0. */

@@ -31,8 +31,6 @@ uint32_t qres_row_run_cut(struct qres_row_run *run, struct qres_span *spans,
 
 /* ==== Cell form (cell_form.c) ============================================= */
 
-/* Begins with such a name: "Time (s)", "Date/Time". */
-bool qres_cell_starts_time_name(struct qres_cell cell);
 /* A type, statistic, date pattern or rule, which is not a unit. */
 bool qres_cell_is_type(struct qres_cell cell);
 /* The first cell of a row of units: "Unit", "Vertical Units". */

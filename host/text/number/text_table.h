@@ -72,6 +72,11 @@ struct qres_dialect {
     bool is_located;     /* the preamble ends at a run of data; not stored */
     uint8_t doubt;       /* enum qres_head_doubt; not stored */
     uint32_t doubt_line; /* from 1 */
+
+    /* Set by readers, from the first SCHEMA. */
+    uint8_t rewrite_kind;  /* spec/table.md 8 */
+    bool leads_with_value; /* the first column has numbers or timestamps */
+    bool is_padded;        /* spaces around cells are not part of them */
 };
 
 /* Looks at the first bytes of a file; `whole`: there are no more. */
