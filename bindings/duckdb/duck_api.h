@@ -69,8 +69,10 @@ enum {
     DUCK_TYPE_TIME_NS = 35,
     DUCK_TYPE_HUGEINT = 50,
     DUCK_TYPE_UUID = 54,
+    DUCK_TYPE_STRUCT = 100,
     DUCK_TYPE_LIST = 101,
-    DUCK_TYPE_ENUM = 104
+    DUCK_TYPE_ENUM = 104,
+    DUCK_TYPE_ARRAY = 108
 };
 
 enum {
@@ -176,6 +178,10 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
     X(71, logical_type_get_id, duck_logical_type, uint32_t *, duck_error *)    \
     X(72, logical_type_get_name, duck_logical_type, struct duck_str *,         \
       duck_error *)                                                            \
+    X(73, logical_type_get_param, duck_logical_type, uint64_t,                 \
+      struct duck_str *, duck_value *, duck_error *)                           \
+    X(74, logical_type_get_param_count, duck_logical_type, uint64_t *,         \
+      duck_error *)                                                            \
     X(101, value_cast, duck_factory, duck_value, duck_logical_type,            \
       duck_value *, duck_error *)                                              \
     X(113, value_create_int, duck_factory, int32_t, duck_value *,              \
@@ -200,6 +206,7 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
     X(159, value_get_timestamp_ns, duck_value, int64_t *, duck_error *)        \
     X(161, value_get_timestamp_tz, duck_value, int64_t *, duck_error *)        \
     X(162, value_get_timestamp_tz_ns, duck_value, int64_t *, duck_error *)     \
+    X(164, value_get_type, duck_value, duck_logical_type *, duck_error *)      \
     X(165, value_get_ubigint, duck_value, uint64_t *, duck_error *)            \
     X(171, value_get_varchar, duck_value, struct duck_str *, duck_error *)     \
     X(172, value_is_null, duck_value, bool *, duck_error *)                    \

@@ -116,11 +116,49 @@ static bool is_storable(uint32_t type) {
            type == DUCK_TYPE_SQLNULL;
 }
 
-static bool bind_column(struct copy_statement *statement, struct duck_call call,
+static void check_type(const struct copy_statement *statement,
+                       struct duck_call call, const char *column,
+                       duck_logical_type type) {
+    struct duck_str name = {0};
+    uint64_t count = 0;
+    uint32_t id = 0;
+
+    duck.logical_type_get_id(type, &id, call.error);
+    if (id == DUCK_TYPE_STRUCT) {
+        duck.logical_type_get_param_count(type, &count, call.error);
+    } else if (id == DUCK_TYPE_ARRAY) {
+        count = 1; /* the second parameter is its size */
+    } else if (!is_storable(id)) {
+        duck.logical_type_get_name(type, &name, call.error);
+        duck_fail(call, DUCK_ERROR_INPUT_INVALID,
+                  "%s: column \"%s\" has the unsupported type %.*s; cast, "
+                  "flatten or drop the column",
+                  statement->target, column, (int)name.size, name.text);
+    } else if ((id == DUCK_TYPE_BOOLEAN || id == DUCK_TYPE_HUGEINT ||
+                id == DUCK_TYPE_UUID) &&
+               duck_setting_is(call, "arrow_lossless_conversion", "true")) {
+        duck_fail(call, DUCK_ERROR_INPUT_INVALID,
+                  "%s: column \"%s\" would be stored as raw bytes; SET "
+                  "arrow_lossless_conversion = false",
+                  statement->target, column);
+    }
+    for (uint64_t i = 0; i < count && !duck_has_failed(call); i++) {
+        duck_logical_type part = NULL;
+        duck_value value = NULL;
+
+        duck.logical_type_get_param(type, i, &name, &value, call.error);
+        if (duck.value_get_type(value, &part, call.error) == 0) {
+            check_type(statement, call, column, part);
+        }
+        duck.logical_type_destroy(&part);
+        duck.value_destroy(&value);
+    }
+}
+
+static void bind_column(struct copy_statement *statement, struct duck_call call,
                         duck_info info) {
     size_t i = statement->column_count++;
     struct duck_str name = {0};
-    uint32_t type = 0;
 
     duck.copy_to_bind_get_column_name(info, i, &name, call.error);
     statement->names[i] = duck_strdup(call, name);
@@ -128,24 +166,7 @@ static bool bind_column(struct copy_statement *statement, struct duck_call call,
         (struct duck_str){statement->names[i], name.size};
     duck.copy_to_bind_get_column_type(info, i, &statement->types[i],
                                       call.error);
-    duck.logical_type_get_id(statement->types[i], &type, call.error);
-    if (!is_storable(type)) {
-        duck.logical_type_get_name(statement->types[i], &name, call.error);
-        return duck_fail(call, DUCK_ERROR_INPUT_INVALID,
-                         "%s: column \"%s\" has the unsupported type %.*s; "
-                         "cast, flatten or drop the column",
-                         statement->target, statement->names[i], (int)name.size,
-                         name.text);
-    }
-    if ((type == DUCK_TYPE_BOOLEAN || type == DUCK_TYPE_HUGEINT ||
-         type == DUCK_TYPE_UUID) &&
-        duck_setting_is(call, "arrow_lossless_conversion", "true")) {
-        return duck_fail(call, DUCK_ERROR_INPUT_INVALID,
-                         "%s: column \"%s\" would be stored as raw bytes; SET "
-                         "arrow_lossless_conversion = false",
-                         statement->target, statement->names[i]);
-    }
-    return !duck_has_failed(call);
+    check_type(statement, call, statement->names[i], statement->types[i]);
 }
 
 static bool open_exporter(const struct copy_statement *statement,

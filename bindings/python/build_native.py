@@ -36,6 +36,10 @@ struct ArrowArrayStream {
 };
 struct ArrowArrayStream *arrow_stream_new(void);
 void *arrow_capsule_end(void);
+struct fault { int result; char reason[...]; ...; };
+int arrow_flat_schema(struct ArrowSchema *, const struct ArrowSchema **nested,
+                      struct fault *);
+int arrow_flat_batch(const struct ArrowSchema *, struct ArrowArray *, struct fault *);
 int arrow_stream_take(struct ArrowArrayStream *, int count, struct ArrowArrayStream *);
 void arrow_stream_hold(struct ArrowArrayStream *, uintptr_t object);
 const struct qres_error *files_arrow_error(const struct ArrowArrayStream *);

@@ -443,7 +443,7 @@ struct rejected_case {
 
 static const struct rejected_case rejected_cases[] = {
     {"+l", {0}, 2, QRES_E_ARG, "unsupported Arrow type list"},
-    {"+s", {0}, 1, QRES_E_ARG, "unsupported Arrow type struct"},
+    {"+m", {0}, 2, QRES_E_ARG, "unsupported Arrow type map"},
     {"tin", {0}, 2, QRES_E_ARG, "unsupported Arrow type interval"},
     {"d:5,-2", {0}, 2, QRES_E_ARG, "scale outside 0 to 18"},
     {"d:38,19", {0}, 2, QRES_E_ARG, "scale outside 0 to 18"},

@@ -78,6 +78,28 @@ def read_batches(capsule: Any, calls: Calls, count: int) -> Iterator[Producer]:
         raise make_error(error.code, text_of(error.text))
 
 
+def flatten_in_place(schema: Any, array: Any = None) -> None:
+    nested, fault = ffi.new("const struct ArrowSchema **"), ffi.new("struct fault *")
+    if lib.arrow_flat_schema(schema, nested, fault) or (
+            array and lib.arrow_flat_batch(nested[0], array, fault)):
+        raise make_error(fault.result, text_of(fault.reason))
+
+
+def flat_schema(schema: Any) -> Any:
+    """The columns that the library makes of structs and fixed-size lists."""
+    capsule = schema.__arrow_c_schema__()
+    flatten_in_place(ffi.cast("void *", _capsule_pointer(capsule, b"arrow_schema")))
+    return schema._import_from_c_capsule(capsule)
+
+
+def flat_batch(batch: Any) -> Any:
+    """The same for a record batch of pyarrow."""
+    capsules = batch.__arrow_c_array__()
+    flatten_in_place(*(ffi.cast("void *", _capsule_pointer(*pair))
+                       for pair in zip(capsules, (b"arrow_schema", b"arrow_array"))))
+    return batch._import_from_c_capsule(*capsules)
+
+
 @dataclass(frozen=True)
 class ArrowField:
     name: str
@@ -91,6 +113,7 @@ def list_fields(stream: Any) -> list[ArrowField]:
     if not stream.release or stream.get_schema(stream, schema) != 0:
         return []
     try:
+        flatten_in_place(schema)
         fields = ([schema.children[i] for i in range(schema.n_children)]
                   if text_of(schema.format) == "+s" else [schema])
         return [ArrowField(text_of(one.name), text_of((one.dictionary or one).format),

@@ -5,11 +5,13 @@ Their flavor is "arrow:" followed by the Arrow type as pyarrow prints it.
 
 import contextlib
 import re
+import sys
 from dataclasses import replace
 from typing import Any
 
 import numpy as np
 
+from .arrow import flat_batch, require
 from .casting import Array, with_none
 from .columns import Column
 from .logical import Logical
@@ -61,6 +63,25 @@ def from_arrow_dtype(name: str, series: Any) -> Column:
         column = from_arrow_values(name, array)
     column.flavor = f"arrow:{array.type}"
     return column
+
+
+def is_nested(values: Any) -> bool:
+    """Whether a pandas column or type consists of structs or fixed-size lists."""
+    kind = getattr(getattr(values, "dtype", values), "pyarrow_dtype", "")
+    return str(getattr(kind, "storage_type", kind)).startswith(
+        ("struct<", "fixed_size_list<"))
+
+
+def flat_series(label: Any, series: Any) -> list[tuple[Any, Any]]:
+    """The labels and series that the library makes of a column."""
+    if not is_nested(series):
+        return [(label, series)]
+    pandas = sys.modules["pandas"]
+    flat = flat_batch(require("pyarrow").record_batch(
+        [pandas.array(series).__arrow_array__().combine_chunks()], [str(label)]))
+    return [(name, pandas.Series(pandas.arrays.ArrowExtensionArray(values),
+                                 getattr(series, "index", None), name=name))
+            for name, values in zip(flat.schema.names, flat.columns)]
 
 
 def parse_type(pyarrow: Any, text: str) -> Any:

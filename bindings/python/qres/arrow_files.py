@@ -7,8 +7,8 @@ from dataclasses import replace
 from fractions import Fraction
 from typing import Any, Optional
 
-from .arrow import require
-from .errors import DataError, QresError, notify
+from .arrow import flat_batch, flat_schema, require
+from .errors import DataError, QresError
 from .streams import Stream, batch_rows, find_columns
 from .values import SCALE_MAX
 
@@ -32,31 +32,17 @@ def reading(name: str, kind: str) -> Iterator[None]:
 
 # ---- nested columns ---------------------------------------------------------
 
-def flatten(field: Any, array: Any) -> Iterator[tuple[Any, Any]]:
-    """A struct becomes the columns "a.x", and a fixed-size list "a.0" and so on."""
-    pyarrow = require("pyarrow")
+def is_nested(field: Any) -> bool:
     kind = getattr(field.type, "storage_type", field.type)
-    if pyarrow.types.is_struct(kind):
-        parts = zip(kind, getattr(array, "storage", array).flatten())
-    elif pyarrow.types.is_fixed_size_list(kind):
-        from pyarrow.compute import list_element
-        parts = zip((kind.value_field.with_name(str(i)) for i in range(kind.list_size)),
-                    (list_element(getattr(array, "storage", array), i)
-                     for i in range(kind.list_size)))
-    else:
-        yield field, array
-        return
-    for child, values in parts:
-        yield from flatten(child.with_name(f"{field.name}.{child.name}").with_nullable(
-            child.nullable or field.nullable), values)
+    return bool(require("pyarrow").types.is_nested(kind))
 
 
 def flat_stream(name: str, schema: Any, batches: Callable[[], Iterator[Any]],
                 columns: Optional[Sequence[str]], is_strict: bool) -> Stream:
     """`columns` can name a nested column or its parts. If strict, all must exist."""
     pyarrow = require("pyarrow")
-    flat = [(field.name, part) for field in schema
-            for part, _ in flatten(field, pyarrow.nulls(0, field.type))]
+    flat = [(field.name, part) for field in schema for part in (
+        flat_schema(pyarrow.schema([field])) if is_nested(field) else [field])]
     names = [part.name for _, part in flat]
     if columns and not is_strict:
         lower = {one.lower() for one in columns}
@@ -67,21 +53,16 @@ def flat_stream(name: str, schema: Any, batches: Callable[[], Iterator[Any]],
         [part.name for owner, part in flat if owner == wanted] or [wanted]])
     chosen = [flat[i] for i in places]
     for _, part in chosen:
-        if pyarrow.types.is_nested(getattr(part.type, "storage_type", part.type)):
+        if is_nested(part):
             raise DataError(f'{name}: column "{part.name}" has the type {part.type}, '
                             "which a .qres file cannot hold; select the other columns "
                             "with columns=")
-    nested = {owner: part.name for owner, part in reversed(chosen)
-              if owner != part.name}
-    for owner, example in reversed(nested.items()):
-        notify(f'{name}: the nested column "{owner}" becomes separate columns, such as '
-               f'"{example}"')
     result = pyarrow.schema([part for _, part in chosen], schema.metadata)
+    has_nested = any(map(is_nested, schema))
 
     def flat_batches() -> Iterator[Any]:
         for batch in batches():
-            arrays = [values for field, array in zip(schema, batch.columns)
-                      for _, values in flatten(field, array)]
+            arrays = (flat_batch(batch) if has_nested else batch).columns
             yield pyarrow.RecordBatch.from_arrays([arrays[i] for i in places],
                                                   schema=result)
 
@@ -154,11 +135,11 @@ def needs_microseconds(stream: Stream, fine: Any, coarse: Any) -> bool:
         return False
 
     def ticks(file: Any) -> Iterator[tuple[str, Any]]:
-        for batch in file.iter_batches(columns=owners, use_threads=False):
-            for column in zip(batch.schema, batch.columns):
-                for field, values in flatten(*column):
-                    if field.name in stream.schema.names and hasattr(field.type, "tz"):
-                        yield field.type.unit, values.view("i8").drop_null().to_numpy()
+        for batch in map(flat_batch, file.iter_batches(columns=owners,
+                                                       use_threads=False)):
+            for field, values in zip(batch.schema, batch.columns):
+                if field.name in stream.schema.names and hasattr(field.type, "tz"):
+                    yield field.type.unit, values.view("i8").drop_null().to_numpy()
 
     overflows = truncates = False
     for (fine_unit, ns), (coarse_unit, us) in zip(ticks(fine), ticks(coarse)):
@@ -166,8 +147,9 @@ def needs_microseconds(stream: Stream, fine: Any, coarse: Any) -> bool:
             overflows |= bool((ns // 1000 != us).any())
             truncates |= bool((ns != us * 1000).any())  # both wrap around alike
     if overflows and truncates:
-        notify(f"{stream.name}: INT96 timestamps are truncated to microseconds, "
-               "because some are outside the years 1678 to 2261")
+        raise DataError(f"{stream.name}: its INT96 timestamps have nanoseconds, and "
+                        "also years outside 1678 to 2261, which no column can hold; "
+                        "round them, or select other columns with columns=")
     return overflows
 
 

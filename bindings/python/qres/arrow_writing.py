@@ -8,7 +8,7 @@ from typing import Any, Optional
 
 from ._native import ffi, lib
 from .appending import check_index, class_of, is_untyped
-from .arrow import ArrowField, list_fields, require, stream_in
+from .arrow import ArrowField, flat_schema, list_fields, require, stream_in
 from .arrow_pandas import index_names
 from .bounds import Bound, bound_sizes, general_bound, join_bounds, take_bound_metadata
 from .calls import Calls, Progress
@@ -123,11 +123,12 @@ def source_for_copy(frame: Any) -> tuple[Source, Optional[str]]:
     schema = getattr(frame, "schema", None)
     if not hasattr(schema, "with_metadata"):
         return Source(frame), None
-    rest, time = take_time_metadata(schema)
+    rest, time = take_time_metadata(flat := flat_schema(schema))
     rest, bounds = take_bound_metadata(rest)
-    if rest is not schema:  # in the file's note, these keys would become outdated
+    if rest is not flat:  # in the file's note, these keys would become outdated
         readers = require("pyarrow").RecordBatchReader
-        frame = readers.from_batches(rest, readers.from_stream(frame))
+        frame = readers.from_batches(schema.with_metadata(rest.metadata or {}),
+                                     readers.from_stream(frame))
     return Source(frame, bounds), time
 
 

@@ -11,7 +11,7 @@ from typing import Any
 import numpy as np
 
 from ._native import lib
-from .arrow_dtypes import from_arrow_dtype
+from .arrow_dtypes import flat_series, from_arrow_dtype, is_nested
 from .attributes import Attributes, pack_attrs
 from .columns import Column
 from .errors import UsageError
@@ -115,6 +115,10 @@ def from_levels(names: list[str], index: Any) -> list[Column]:
 
 
 def from_pandas(frame: Any, packs: bool) -> tuple[list[Column], Note]:
+    if any(map(is_nested, frame.dtypes)):
+        flat = [part for item in frame.items() for _, part in flat_series(*item)]
+        attrs, frame = frame.attrs, sys.modules["pandas"].concat(flat, axis=1)
+        frame.attrs = attrs
     index, header = frame.index, frame.columns
     is_default = (type(index).__name__ == "RangeIndex" and index.name is None
                   and (index.start, index.step) == (0, 1) and len(header))
@@ -206,11 +210,12 @@ def is_same_axis(level: Any, values: Any) -> bool:
 
 def from_mapping(mapping: Any) -> tuple[list[Column], Note]:
     arrays, index, pairs = split_axis(mapping)
+    flat = [pair for item in arrays.items() for pair in flat_series(*item)]
     levels = [] if index is None else index.names
-    labels, count = [*levels, *arrays], len(levels)
+    labels, count = [*levels, *(label for label, _ in flat)], len(levels)
     names = stored_names(labels, count)
     columns = from_levels(names[:count], index) + [
-        from_sequence(*pair) for pair in zip(names[count:], arrays.values())]
+        from_sequence(name, values) for name, (_, values) in zip(names[count:], flat)]
     return with_attrs(columns, make_note(columns, labels, count), pairs)
 
 

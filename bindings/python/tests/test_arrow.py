@@ -80,11 +80,59 @@ def test_polars_alone(directory):
     subprocess.run([sys.executable, "-c", code], cwd=directory, check=True)
 
 
+def flat_values(name, kind, values):
+    """The expected columns of a nested one."""
+    if pa.types.is_struct(kind):
+        parts = [(field.name, field.type) for field in kind]
+    elif pa.types.is_fixed_size_list(kind):
+        parts = [(i, kind.value_type) for i in range(kind.list_size)]
+    else:
+        return {name: values}
+    return {flat: column for key, part in parts for flat, column in flat_values(
+        f"{name}.{key}", part, [one and one[key] for one in values]).items()}
+
+
+def test_structs_and_fixed_size_lists(directory):
+    path = directory / "a.qres"
+    leaf = pa.struct({"s": pa.string(), "b": pa.bool_(), "d": pa.decimal128(9, 2),
+                      "c": pa.dictionary(pa.int32(), pa.string()), "n": pa.int16()})
+    kind = pa.struct({"t": pa.float64(), "m": pa.list_(pa.list_(leaf, 2), 3)})
+
+    def maybe(i, period, value):
+        return None if i % period == 1 else value
+
+    def make_leaf(i):
+        return maybe(i, 7, {"s": maybe(i, 5, "x" * (i % 20)), "b": i % 3 == 0, "n": i,
+                            "d": decimal.Decimal(i) / 4, "c": "ab"[i % 2]})
+
+    rows = [maybe(i, 11, {"t": maybe(i, 4, i / 2), "m": [
+        maybe(i + k, 9, [make_leaf(6 * i + 2 * k), make_leaf(6 * i + 2 * k + 1)])
+        for k in range(3)]}) for i in range(70)]
+    whole = pa.table({"a": pa.array(rows, kind)})
+    for first, count in (0, 70), (13, 30), (5, 0):
+        table = whole.slice(first, count)
+        expected = flat_values("a", kind, rows[first:first + count])
+        frame = table.to_pandas(types_mapper=pd.ArrowDtype)
+        for form in (table, pl.from_arrow(whole).slice(first, count), frame,
+                     {"a": frame["a"]}):
+            qres.write(path, form)
+            assert qres.open(path).to_arrow().to_pydict() == expected
+            qres.append(path, form)
+            assert qres.open(path).to_arrow().to_pydict() == {
+                name: values * 2 for name, values in expected.items()}
+    qres.write(path, pa.table({"a": [{"x": 1.26}], "a.x": [2.26]}),
+               max_error={"a.x_2": 0.5})
+    assert qres.open(path).names == ["a.x", "a.x_2"] and qres.open(path)["a.x"] == 1.26
+    for size in 5000, 1 << 30:
+        with rejected(directory, "4095"):
+            qres.write(path, pa.table({"v": pa.array([], pa.list_(pa.int8(), size))}))
+
+
 def test_unsupported(directory):
     path = directory / "a.qres"
     big = decimal.Decimal(10 ** 20)
     cases = [(pa.table({"ok": [1], "x": values}), words) for values, words in (
-        ([[1]], "list"), ([{"a": 1}], "struct"), ([big], "64 bits"),
+        ([[1]], "list"), ([[{"a": 1}]], "list"), ([big], "64 bits"),
         (pa.array([[("a", 1)]], pa.map_(pa.string(), pa.int8())), "map"),
         (pa.array([(1, 2, 3)], pa.month_day_nano_interval()), "interval"),
         (pa.RunEndEncodedArray.from_arrays([1], [1]), "run-end"),

@@ -133,8 +133,7 @@ def test_nested_columns():
         "tags": [["a"], []]}), "a.parquet")
     fails(4, 'column "tags" has the type list', "a.parquet", "a.qres")
     fails(2, 'unknown column "x"', "a.parquet", "a.qres", "--columns", "x")
-    code, said = command("a.parquet", "a.qres", "--columns", "air,xy.1")
-    assert code == 0 and 'such as "air.t"' in said
+    succeeds("a.parquet", "a.qres", "--columns", "air,xy.1")
     assert qres.open("a.qres").to_arrow().to_pydict() == {
         "air.t": [1.5, None], "air.wind.u": [2, None], "xy.1": [2, 4]}
     pq.write_table(pa.table({"d": [Decimal("1" * 30)]}), "a.parquet")

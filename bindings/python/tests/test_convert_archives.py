@@ -264,8 +264,9 @@ def test_int96_timestamps_do_not_overflow():
         for name in "far", "fine":
             qres.convert("a.parquet", "a.qres", columns=[name], replace=True)
             assert qres.open("a.qres").to_arrow()[name].equals(table[name])
-        with warns("truncated to microseconds"):
-            assert qres.open("a.parquet").to_arrow()["valid.to"].to_pylist() == far
+        qres.convert("a.parquet", "a.qres", columns=["valid"], replace=True)
+        assert qres.open("a.qres").to_arrow()["valid.to"].to_pylist() == far
+        fails(qres.DataError, "have nanoseconds", qres.open, "a.parquet")
 
 
 def test_a_conversion_can_be_repeated():

@@ -88,6 +88,17 @@ def test_options(directory):
     assert len(set(sizes)) == 4 and sizes[3] < sizes[2] < sizes[1]
 
 
+def test_structs_and_arrays(directory):
+    connection = connect(directory)
+    connection.execute("""COPY (SELECT CASE WHEN i % 3 > 0 THEN {'t': i, 'wind': {
+        'uv': array_value('u' || i, NULL)}} END AS air FROM range(20000) t(i))
+        TO 'a.qres'""")
+    numbers = [i if i % 3 else None for i in range(20000)]
+    assert qres.open("a.qres").to_arrow().to_pydict() == {
+        "air.t": numbers, "air.wind.uv.0": [i and f"u{i}" for i in numbers],
+        "air.wind.uv.1": [None] * 20000}
+
+
 def test_partitions(directory):
     connection = connect(directory, threads=2)
     for mode in "OVERWRITE", "APPEND":
@@ -112,7 +123,8 @@ def test_errors_leave_files_unchanged(directory):
     for select, message in [
             (late("error('late')"), "late"), (late(2 ** 70), 'column "v"'),
             *((f"{value} AS v", 'column "v"') for value in (
-                "[1]", "{'a': 1}", "INTERVAL 1 DAY", "'1:00:00+02'::TIMETZ", "'1'::BIT",
+                "[1]", "{'a': [1]}", "INTERVAL 1 DAY", "'1:00:00+02'::TIMETZ",
+                "'1'::BIT", "{'a': array_value('1:00:00+02'::TIMETZ)}",
                 "1::UHUGEINT", "1::DECIMAL(38, 20)", "'infinity'::DATE"))]:
         for target in "'k.qres'", "'k.qres' (USE_TMP_FILE false)", "'new.qres'":
             with unchanged(directory), raises(duckdb.Error, message):

@@ -31,6 +31,7 @@
 struct arrow_import {
     const char *path;
     struct ArrowSchema schema;
+    const struct ArrowSchema *nested; /* before flattening; or NULL */
     struct arrow_plan plan;
     ARRAY(struct ArrowArray) held; /* read and not yet written */
     uint64_t held_values;          /* in the leading batches, approximately */
@@ -98,7 +99,8 @@ static int check_arrow_batch(struct arrow_import *import,
 }
 
 static int hold_batch(struct arrow_import *import, struct ArrowArray *batch) {
-    if (ARRAY_PUSH(&import->held, *batch) != QRES_OK) {
+    if (arrow_flat_batch(import->nested, batch, &import->fault) != QRES_OK ||
+        ARRAY_PUSH(&import->held, *batch) != QRES_OK) {
         batch->release(batch);
         return fault_code(&import->fault, QRES_E_MEMORY);
     }
@@ -272,6 +274,8 @@ static int start_arrow_import(struct arrow_import *import,
                          "Arrow schema supplies them");
     }
     RETURN_IF_ERROR(
+        arrow_flat_schema(&import->schema, &import->nested, &import->fault));
+    RETURN_IF_ERROR(
         arrow_plan_make(&import->plan, &import->schema, &import->fault));
     import->cells = calloc(import->plan.count, sizeof *import->cells);
     if (import->cells == NULL) {
@@ -317,12 +321,13 @@ static int end_arrow_import(struct arrow_import *import) {
 
 /* ---- interface ---------------------------------------------------------- */
 
-int arrow_import_check(const char *path, const struct ArrowSchema *schema,
+int arrow_import_check(const char *path, struct ArrowSchema *schema,
                        const struct qres_plan *plan,
                        const struct qres_options *options,
                        struct qres_error *error) {
     struct pack_job job = {.choice.absolute = plan->max_error,
                            .time.columns = options->time};
+    const struct ArrowSchema *nested;
     struct arrow_plan columns = {0};
     struct batch_schema table = {0};
     struct typed_packer packer = {0};
@@ -331,6 +336,7 @@ int arrow_import_check(const char *path, const struct ArrowSchema *schema,
 
     files_enter(&locale);
     if (level_choose(plan->level, &job.level, &fault) == QRES_OK &&
+        arrow_flat_schema(schema, &nested, &fault) == QRES_OK &&
         arrow_plan_make(&columns, schema, &fault) == QRES_OK &&
         batch_schema_copy(&table, columns.fields, NULL, columns.count, NULL,
                           &fault) == QRES_OK &&

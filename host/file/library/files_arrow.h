@@ -27,9 +27,10 @@ struct arrow_import;
 
 /*
  * Checks the types, level, error bounds and timestamp column without touching a
- * file. `path` is for messages; `plan` and `options` are required.
+ * file, and flattens `schema`. `path` is for messages; `plan` and `options` are
+ * required.
  */
-int arrow_import_check(const char *path, const struct ArrowSchema *schema,
+int arrow_import_check(const char *path, struct ArrowSchema *schema,
                        const struct qres_plan *plan,
                        const struct qres_options *options,
                        struct qres_error *error);

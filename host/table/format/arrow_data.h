@@ -237,6 +237,21 @@ bool arrow_source_borrow(const struct arrow_source *source,
 int arrow_source_convert(struct arrow_source *source,
                          const struct arrow_slice *slice, struct fault *fault);
 
+/* ==== Arrow flattening (arrow_flat.c) ===================================== */
+
+/*
+ * A struct "a" becomes the columns "a.x", and a fixed-size list "a.0" and so
+ * on. A null parent makes them null. Both functions replace their object by one
+ * that owns it, whose children cannot be moved. It must be released also after
+ * a fault. The values of other nested types are not to be read.
+ *
+ *   nested  the original, valid as long as `schema`; NULL if that was flat
+ */
+int arrow_flat_schema(struct ArrowSchema *schema,
+                      const struct ArrowSchema **nested, struct fault *fault);
+int arrow_flat_batch(const struct ArrowSchema *nested, struct ArrowArray *batch,
+                     struct fault *fault);
+
 /* ==== Arrow plan (arrow_plan.c) =========================================== */
 
 /* Derives fields and logical types from an Arrow schema. */

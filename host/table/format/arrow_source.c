@@ -15,8 +15,8 @@
 
 /* ---- structure ---------------------------------------------------------- */
 
-static bool has_arrow_buffers(const struct arrow_type *type,
-                              const struct ArrowArray *array) {
+bool arrow_array_has_buffers(const struct arrow_type *type,
+                             const struct ArrowArray *array) {
     bool has_three = type->layout == ARROW_LAYOUT_OFFSETS ||
                      type->layout == ARROW_LAYOUT_VIEWS;
     bool has_no_bytes = type->layout == ARROW_LAYOUT_FIXED && type->width == 0;
@@ -38,9 +38,9 @@ int arrow_source_check(const struct arrow_source *source,
     const struct ArrowArray *array = slice->array;
     bool is_valid =
         source->has_dictionary
-            ? has_arrow_buffers(&source->index, array) &&
-                  has_arrow_buffers(&source->type, array->dictionary)
-            : has_arrow_buffers(&source->type, array);
+            ? arrow_array_has_buffers(&source->index, array) &&
+                  arrow_array_has_buffers(&source->type, array->dictionary)
+            : arrow_array_has_buffers(&source->type, array);
 
     if (is_valid && slice->first + slice->count <= (uint64_t)array->length) {
         return QRES_OK;
@@ -49,10 +49,6 @@ int arrow_source_check(const struct arrow_source *source,
                      "column \"%.60s\": the length or buffers of the Arrow "
                      "array do not match its schema",
                      source->name);
-}
-
-static const uint8_t *validity_of(const struct ArrowArray *array) {
-    return array->null_count != 0 ? array->buffers[0] : NULL;
 }
 
 /* ---- one value ---------------------------------------------------------- */
@@ -150,7 +146,8 @@ static int load_arrow_value(const struct arrow_type *type,
     row += (uint64_t)array->offset;
     *value = (struct qres_cell){NULL, 0};
     if (type->layout == ARROW_LAYOUT_NULL ||
-        (validity_of(array) != NULL && !arrow_bit(validity_of(array), row))) {
+        (arrow_array_validity(array) != NULL &&
+         !arrow_bit(arrow_array_validity(array), row))) {
         return QRES_OK;
     }
     at = type->width != 0
@@ -289,8 +286,8 @@ void arrow_source_survey(struct arrow_source *source,
 
         if ((slice->parent_present == NULL ||
              arrow_bit(slice->parent_present, i)) &&
-            (validity_of(array) == NULL ||
-             arrow_bit(validity_of(array), row))) {
+            (arrow_array_validity(array) == NULL ||
+             arrow_bit(arrow_array_validity(array), row))) {
             survey_decimal(source, (const uint8_t *)array->buffers[1] +
                                        row * source->type.width);
         }
@@ -322,7 +319,7 @@ bool arrow_source_borrow(const struct arrow_source *source,
         !arrow_type_is_verbatim(type)) {
         return false;
     }
-    present = validity_of(array);
+    present = arrow_array_validity(array);
     if ((uintptr_t)array->buffers[1] % type->width != 0 ||
         (present != NULL && first % 8 != 0)) {
         return false;

@@ -54,6 +54,15 @@ static inline bool arrow_bit(const uint8_t *bits, uint64_t index) {
 
 /* ==== Arrow array (arrow_array.c) ========================================= */
 
+/* Whether the lengths and buffers suit the type (arrow_source.c). */
+bool arrow_array_has_buffers(const struct arrow_type *type,
+                             const struct ArrowArray *array);
+
+static inline const uint8_t *
+arrow_array_validity(const struct ArrowArray *array) {
+    return array->null_count != 0 ? array->buffers[0] : NULL;
+}
+
 int64_t arrow_array_count_nulls(const uint8_t *present, uint64_t count);
 
 /* ==== Arrow origin (arrow_origin.c) ======================================= */
