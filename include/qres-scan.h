@@ -159,8 +159,7 @@ struct qres_dataset_plan {
     uint64_t input_count;
     const char *filename;  /* name of a last column with the path; or NULL */
     uint64_t partitioning; /* enum qres_partitioning */
-    /* 1: a truncated file yields its complete row groups, with a notice. */
-    uint64_t allows_truncated;
+    uint64_t unused;       /* reserved */
     /*
      * Called with the options' `context` before a local file or directory is
      * first read; or NULL. Return non-zero to fail with QRES_E_CANCEL.

@@ -15,10 +15,12 @@ struct input_choice choice_of_input(const struct options *options) {
 }
 
 struct qres_options choice_of_table(const struct options *options) {
-    return (struct qres_options){.time = options->time,
-                                 .time_format = options->time_format,
-                                 .hints = &options->hints,
-                                 .partial = options->partial};
+    return (struct qres_options){
+        .notice = options->partial && !options->quiet ? say_unconverted : NULL,
+        .time = options->time,
+        .time_format = options->time_format,
+        .hints = &options->hints,
+        .partial = options->partial};
 }
 
 struct qres_options choice_of_reading(const struct options *options) {

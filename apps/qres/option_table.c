@@ -24,6 +24,10 @@
 #define TABLE_READERS                                                          \
     (SAMPLE_READERS | KNOWN_BY(FORECAST) | KNOWN_BY(CAT) | KNOWN_BY(INFO) |    \
      DETECTORS | KNOWN_BY(UPLINK) | KNOWN_BY(MERGE))
+#define PARTIAL_READERS                                                        \
+    (KNOWN_BY(DECOMPRESS) |                                                    \
+     (TABLE_READERS & ~(KNOWN_BY(COMPRESS) | KNOWN_BY(APPEND) |                \
+                        KNOWN_BY(INFO) | KNOWN_BY(MERGE))))
 #define TYPE_READERS                                                           \
     (KNOWN_BY(CAT) | KNOWN_BY(INFO) | KNOWN_BY(FORECAST) | DETECTORS)
 #define WRITERS                                                                \
@@ -257,10 +261,9 @@ static const struct cli_option option_table[] = {
      "if repeated, all must match",
      FIELD(where), KNOWN_BY(QUERY), 0, OPTION_CUSTOM},
     {"partial", NULL, NULL,
-     "use the readable rows of an input that is truncated or has malformed "
-     "rows, instead of failing",
-     FIELD(partial), KNOWN_BY(CAT) | KNOWN_BY(FORECAST) | DETECTORS, 0,
-     OPTION_FLAG},
+     "use the readable rows of an input that is truncated, is damaged or "
+     "has malformed rows, instead of failing",
+     FIELD(partial), PARTIAL_READERS, 0, OPTION_FLAG},
     {"time", "A,B", NULL,
      "timestamp column, or a date column and a time column (default: detected)",
      FIELD(time), TABLE_READERS, 0, OPTION_TEXT},

@@ -22,7 +22,7 @@ enum exit_code {
 enum exit_code fault_say(const struct fault *fault, const char *file);
 /* What fault_say advises for a corrupt and for a truncated .qres file. */
 #define ADVICE_VERIFY "; run `qres verify` to locate the damage"
-#define ADVICE_CAT    "; use `qres cat` to recover any earlier rows"
+#define ADVICE_CAT    "; use `qres cat --partial` to recover any earlier rows"
 /* Like fault_say, for the commands that this advice names. */
 enum exit_code fault_say_advice(const struct fault *fault, const char *file,
                                 const char *corrupt, const char *truncated);

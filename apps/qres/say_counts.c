@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "column_numbers.h"
+#include "open_file.h"
 #include "table_head.h"
 #include "time_columns.h"
 #include "unconverted.h"
@@ -91,11 +92,6 @@ void say_unsplit(const char *name, const struct pack_counts *counts) {
 }
 
 void say_left_out(const struct qres_counts *counts, const char *path) {
-    if (counts->odd_rows != 0) {
-        say("%s: skipped %" PRIu64
-            " malformed row%s (not matching the columns of the table)",
-            path, counts->odd_rows, counts->odd_rows == 1 ? "" : "s");
-    }
     if (counts->text_columns != 0) {
         say("%s: omitted %u text column%s from the array", path,
             (unsigned)counts->text_columns,
@@ -140,7 +136,8 @@ void say_unconverted(void *context, const struct qres_error *notice) {
     if (remedy != NULL && !was_said(notice->text)) {
         say("%.*s; CSV output keeps the original text",
             (int)(remedy - notice->text), notice->text);
-    } else if ((strstr(notice->text, TIME_GUESS_WARNING) != NULL ||
+    } else if ((strstr(notice->text, FILES_PARTIAL) != NULL ||
+                strstr(notice->text, TIME_GUESS_WARNING) != NULL ||
                 strstr(notice->text, TEXT_DOUBTS_TYPE_REMEDY) != NULL ||
                 strstr(notice->text, TEXT_DOUBTS_INPUT_REMEDY) != NULL) &&
                !was_said(notice->text)) {

@@ -22,7 +22,7 @@ const struct duck_declaration duck_parameters[PARAMETER_COUNT] = {
     [PARAMETER_FILENAME] = {"filename", DUCK_TYPE_ANY},
     [PARAMETER_NANOSECONDS] = {"nanoseconds", DUCK_TYPE_BOOLEAN},
     [PARAMETER_HIVE_PARTITIONING] = {"hive_partitioning", DUCK_TYPE_BOOLEAN},
-    [PARAMETER_ALLOW_TRUNCATED] = {"allow_truncated", DUCK_TYPE_BOOLEAN},
+    [PARAMETER_PARTIAL] = {"partial", DUCK_TYPE_BOOLEAN},
     [PARAMETER_AGGREGATE] = {"aggregate", DUCK_TYPE_VARCHAR},
     [PARAMETER_COLUMN_TYPES] = {"column_types", DUCK_TYPE_VARCHAR}};
 

@@ -122,9 +122,7 @@ static const char *name_filename_column(const char *argument) {
 /* The plan has the number of its inputs, but not the inputs. */
 static struct qres_dataset_plan plan_dataset(const struct duck_table *table) {
     struct qres_dataset_plan plan = {
-        .filename = name_filename_column(table->texts[PARAMETER_FILENAME]),
-        .allows_truncated =
-            duck_table_has_flag(table, PARAMETER_ALLOW_TRUNCATED)};
+        .filename = name_filename_column(table->texts[PARAMETER_FILENAME])};
 
     if (table->texts[PARAMETER_HIVE_PARTITIONING] != NULL) {
         plan.partitioning =
@@ -148,7 +146,8 @@ struct qres_dataset *duck_table_open(struct duck_table *table,
         .context = table,
         .time = table->texts[PARAMETER_TIME],
         .time_format = table->texts[PARAMETER_TIME_FORMAT],
-        .prior = table->texts[PARAMETER_PRIOR]};
+        .prior = table->texts[PARAMETER_PRIOR],
+        .partial = duck_table_has_flag(table, PARAMETER_PARTIAL)};
     bool is_confined = duck_setting_is(call, "enable_external_access", "false");
     struct qres_dataset_plan plan = plan_dataset(table);
     struct qres_input *inputs =

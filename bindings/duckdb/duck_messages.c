@@ -92,11 +92,7 @@ bool duck_fail_library(struct duck_call call, const struct qres_error *error) {
                         : DUCK_ERROR_IO_GENERAL;
 
     rename_options(own.text);
-    return duck_fail(
-        call, code, "%s%s", own.text,
-        strstr(own.text, "no further complete chunk") != NULL
-            ? "; allow_truncated=true reads the complete row groups"
-            : "");
+    return duck_fail(call, code, "%s", own.text);
 }
 
 void *duck_calloc(struct duck_call call, uint64_t count, size_t size) {

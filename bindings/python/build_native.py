@@ -207,7 +207,7 @@ uint32_t anomaly_sensitivity(double);
 int anomaly_scan_open(struct anomaly_scan **, const struct anomaly_request *,
                       struct qres_error *);
 void anomaly_scan_close(struct anomaly_scan *);
-_Bool files_is_complete(const struct qres_file *file);
+int files_reach_end(const struct qres_file *file, struct qres_error *error);
 _Bool dataset_may_have_grown(const struct qres_file *file);
 struct array_call {
     int (*progress)(void *, uint64_t, uint64_t);
@@ -287,8 +287,11 @@ static const struct string_array *dataset_copies(const struct qres_dataset *data
     return &dataset->copies;
 }
 
-static _Bool files_is_complete(const struct qres_file *file) {
-    return file->printer.index.is_complete;
+static int files_reach_end(const struct qres_file *file, struct qres_error *error) {
+    struct fault fault = {0};
+
+    (void)files_check_end(file, &fault);
+    return files_fail_at(file, &fault, error);
 }
 
 /* How the numbers in a column of a text table are written. */

@@ -12,7 +12,7 @@
 #include "bench.h"
 #include "choices.h"
 #include "compress_job.h"
-#include "sample_input.h"
+#include "sample_set.h"
 
 #define CODERS_MAX 16
 
@@ -211,7 +211,7 @@ static enum exit_code bench_file(struct bench *bench, const char *path) {
     struct sample_set set = {0};
     struct fault fault = {0};
     const struct sample_choice samples = choice_of_samples(bench->options);
-    int result = sample_input_load(&set, path, &samples, &fault);
+    int result = sample_set_load(&set, path, &samples, &fault);
 
     if (bench->options->json) {
         json_open(&bench->json, NULL, '{');

@@ -17,25 +17,9 @@
 #include "say_counts.h"
 #include "visible.h"
 
-static const char *plural(uint64_t count) {
-    return count == 1 ? "" : "s";
-}
-
-/* Rows that --from and --to could not judge. */
 static void say_times(const struct qres_counts *counts, const char *path) {
     const char *name = counts->time_name;
 
-    if (counts->timeless_rows != 0) {
-        say("%s: skipped %" PRIu64 " row%s with no timestamp in column \"%s\"",
-            path, counts->timeless_rows, plural(counts->timeless_rows), name);
-    }
-    if (counts->unread_rows != 0) {
-        say("%s: skipped %" PRIu64
-            " row%s in which column \"%s\" does not match the time format %s; "
-            "check --time and --time-format",
-            path, counts->unread_rows, plural(counts->unread_rows), name,
-            counts->time_format);
-    }
     if (counts->doubtful_rows != 0) {
         say("%s: ambiguous timestamps in column \"%s\": parsed as %s, but %s "
             "would select different rows; choose one with --time-format",
@@ -70,11 +54,6 @@ static void say_row_times(const struct qres_file *file, const char *path) {
     if (file != NULL && dataset_row_time_warning(file, text)) {
         say("%s: warning: %s", path, text);
     }
-}
-
-/* Rows that were asked for may be missing. */
-static bool is_whole(const struct qres_counts *counts) {
-    return counts->odd_rows + counts->unread_rows + counts->doubtful_rows == 0;
 }
 
 struct cat {
@@ -265,14 +244,7 @@ static enum exit_code say_result(const struct cat *cat,
     if (cat->from.fault.result != QRES_OK) {
         return cat->from.fault.is_output
                    ? fault_say(&cat->from.fault, cat->to.name)
-                   : reading_say(&cat->from,
-                                 cat->is_dataset ? "; print this file alone to "
-                                                   "recover its earlier rows"
-                                 : options->output != NULL
-                                     ? "; omit -o and redirect the output to "
-                                       "keep the earlier rows"
-                                     : "; only the rows before this point are "
-                                       "recoverable");
+                   : reading_say(&cat->from, ADVICE_CAT);
     }
     if (!options->quiet) {
         say_left_out(counts, name);
@@ -293,7 +265,7 @@ static enum exit_code say_result(const struct cat *cat,
         say("%s: no rows in the range %s; `qres info` shows the row count",
             name, options->rows);
     }
-    return is_whole(counts) ? EXIT_CODE_DONE : EXIT_CODE_NO;
+    return counts->doubtful_rows == 0 ? EXIT_CODE_DONE : EXIT_CODE_NO;
 }
 
 static bool asks_for_raw(const struct options *options) {

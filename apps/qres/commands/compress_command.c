@@ -77,7 +77,6 @@ struct task {
     bool is_text;       /* decompress: the original is a text table */
     bool is_json;       /* decompress: it is JSON, or may be */
     bool may_have_tabs; /* decompress: not delimited by , or ; */
-    bool is_incomplete; /* decompress: a conversion omitted rows */
 };
 
 static const char *plural(uint64_t count) {
@@ -334,7 +333,7 @@ static enum exit_code finish_task(struct task *task,
     if (task->result == QRES_OK &&
         commit_output(task, &task->fault) == QRES_OK) {
         run->report(task);
-        return task->is_incomplete ? EXIT_CODE_NO : EXIT_CODE_DONE;
+        return EXIT_CODE_DONE;
     }
     if (task->result == QRES_E_END && run->command == COMMAND_DECOMPRESS) {
         return fault_say(&task->fault, task->in.name);
@@ -832,7 +831,8 @@ static int convert(struct task *task, enum qres_form form, uint64_t *rows,
         .notice = task->options->quiet ? NULL : say_unconverted,
         .context = &conversion,
         .prior = task->options->prior,
-        .only_qres = 1};
+        .only_qres = 1,
+        .partial = task->options->partial};
     struct qres_counts counts = {0};
     const struct qres_selection all = {.counts = &counts};
     struct qres_file *file = NULL;
@@ -844,7 +844,6 @@ static int convert(struct task *task, enum qres_form form, uint64_t *rows,
     }
     qres_file_close(file);
     *rows = counts.rows;
-    task->is_incomplete = form != QRES_NPY && counts.odd_rows != 0;
     if (result == QRES_OK && !task->options->quiet && task->is_text &&
         !format_is_binary(form)) {
         say("%s: converted to %s; for the original bytes, omit -o or use "

@@ -293,11 +293,9 @@ static int train_on(const struct vector_file *file, uint8_t *gene, size_t *size,
     const struct bottleneck_vectors vectors = {
         file->values, file->count, file->length,
         !file->is_raw || file->length > QRES_BOTTLENECK_INPUTS_MAX};
-    const struct qres_counts counts = {.odd_rows = file->malformed_rows};
     struct bottleneck_figures figures;
     int result = bottleneck_gene_train(&vectors, gene, size, &figures);
 
-    say_left_out(&counts, options->operands[1]);
     if (result != QRES_OK) {
         return result == QRES_E_DATA
                    ? fault_set(fault, result,

@@ -15,7 +15,7 @@
 #include "choices.h"
 #include "interrupt.h"
 #include "options.h"
-#include "sample_input.h"
+#include "sample_set.h"
 #include "trace.h"
 
 #define WIDTH      72 /* places of the timeline */
@@ -418,7 +418,7 @@ enum exit_code run_neuron(const struct options *options) {
     if (result != QRES_OK) {
         path = options->gene;
     } else {
-        result = sample_input_load(&set, path, &samples, &fault);
+        result = sample_set_load(&set, path, &samples, &fault);
     }
     if (result == QRES_OK) {
         result = show_all(&show, &fault);

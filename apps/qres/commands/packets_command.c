@@ -13,7 +13,7 @@
 #include "interrupt.h"
 #include "options.h"
 #include "radio_telemetry.h"
-#include "sample_input.h"
+#include "sample_set.h"
 #include "visible.h"
 
 static void report(const struct packet_link *own,
@@ -68,7 +68,7 @@ static enum exit_code encode(const char *path, const struct options *options) {
         packet_link_free(&own);
         return fault_say(&fault, options->link);
     }
-    result = sample_input_load(&set, path, &samples, &fault);
+    result = sample_set_load(&set, path, &samples, &fault);
     if (result == QRES_OK) {
         result = options->link != NULL
                      ? packet_link_fits(&own, &set, &fault)

@@ -9,7 +9,7 @@
 #include "choices.h"
 #include "interrupt.h"
 #include "radio_telemetry.h"
-#include "sample_input.h"
+#include "sample_set.h"
 #include "stream_simulate.h"
 #include "uplink_message.h"
 
@@ -58,7 +58,7 @@ static enum exit_code send_stream(const char *path,
     struct sample_set set;
     const struct sample_choice samples = choice_of_samples(options);
     const char *output = options->udp != NULL ? options->link : options->output;
-    int result = sample_input_load(&set, path, &samples, &fault);
+    int result = sample_set_load(&set, path, &samples, &fault);
 
     choice.one_way |= options->udp == NULL; /* nobody asks through a pipe */
     if (result == QRES_OK) {

@@ -11,7 +11,7 @@
 #include "base_json.h"
 #include "choices.h"
 #include "radio_telemetry.h"
-#include "sample_input.h"
+#include "sample_set.h"
 #include "stream_simulate.h"
 #include "telemetry_rivals.h"
 
@@ -166,7 +166,7 @@ enum exit_code stream_simulate(const char *path,
     struct sample_set set;
     struct telemetry_trial trial = {.link = &link, .set = &set};
     struct fault fault = {0};
-    int result = sample_input_load(&set, path, &samples, &fault);
+    int result = sample_set_load(&set, path, &samples, &fault);
 
     if (result == QRES_OK) {
         result = telemetry_link_learn(&link, &set, &choice, &fault);

@@ -73,7 +73,8 @@ static enum exit_code say_faults(const struct verdict *verdict) {
     for (size_t i = 0; i < verdict->fault_count; i++) {
         enum exit_code code = fault_say_advice(
             &verdict->faults[i], verdict->from.in.name,
-            "; restore a backup, or recover any readable rows with `qres cat`",
+            "; restore a backup, or recover any readable rows with "
+            "`qres cat --partial`",
             ADVICE_CAT);
 
         code = code == EXIT_CODE_DATA ? EXIT_CODE_NO : code;

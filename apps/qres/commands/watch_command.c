@@ -104,16 +104,7 @@ static void say_reading(const struct watch_tables *all) {
         say("%s", all->date_warning.text);
     }
     for (size_t i = 0; i < all->count; i++) {
-        const struct watch_table *table = &all->tables[i];
-        size_t timeless = table->order.row_count - table->order.count;
-
-        say_encoding(table->data.file, table->path);
-        if (timeless != 0) {
-            say("%s: skipped %zu row%s with a missing or implausible "
-                "timestamp; if that is unexpected, check --time and "
-                "--time-format",
-                table->path, timeless, timeless == 1 ? "" : "s");
-        }
+        say_encoding(all->tables[i].data.file, all->tables[i].path);
     }
 }
 

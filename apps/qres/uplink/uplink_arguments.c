@@ -118,7 +118,6 @@ enum exit_code uplink_argument_table(const struct options *options,
                                      const struct uplink_schema *schema,
                                      struct planner_table *table) {
     const struct qres_options reading = choice_of_table(options);
-    struct qres_counts counts = {0};
     struct fault fault = {0};
     int result;
 
@@ -134,14 +133,8 @@ enum exit_code uplink_argument_table(const struct options *options,
     if (result != QRES_OK) {
         return uplink_say_fault(options, &fault);
     }
-    counts.odd_rows = table->data.malformed_rows;
-    say_left_out(&counts, file_name(options));
     if (table->data.date_warning.text[0] != '\0') {
         say("%s", table->data.date_warning.text);
-    }
-    if (table->timeless_rows != 0) {
-        say("%s: rows skipped for lack of a valid timestamp: %zu",
-            file_name(options), table->timeless_rows);
     }
     return EXIT_CODE_DONE;
 }

@@ -94,6 +94,8 @@ def make_parser() -> argparse.ArgumentParser:
     add("--time", metavar="A,B", help="timestamp column (default: detected)")
     add("--time-format", metavar="FORMAT",
         help="format of timestamps in text, such as %%d/%%m/%%Y (default: detected)")
+    add("--partial", action="store_true",
+        help="skip malformed rows and damaged or missing row groups instead of failing")
     add = commands.add_parser(
         "import-home-assistant", help="send Home Assistant's history to a recorder",
         description=IMPORT_DESCRIPTION, epilog=IMPORT_EXAMPLE, allow_abbrev=False,

@@ -128,6 +128,7 @@ def anomalies(
     skip: int = 0,
     encoding: Optional[str] = None,
     sensor: Optional[str] = None,
+    partial: bool = False,
 ) -> Anomalies:
     """Finds readings that depart from the earlier values of their column.
 
@@ -146,6 +147,7 @@ def anomalies(
         skip: As for `watch`.
         encoding: As for `watch`.
         sensor: As for `watch`.
+        partial: As for `watch`.
 
     Returns:
         A list of `Anomaly`, ordered by column and then by time. `pandas.DataFrame`
@@ -175,6 +177,7 @@ def anomalies(
         "header": header,
         "skip": skip,
         "encoding": encoding,
+        "partial": partial,
     }
     with input_files(as_table(table, time), given) as (paths, hints):
         listed = ffi.new("char *[]", [calls.text(path) for path in paths])

@@ -187,7 +187,7 @@ def append_directly(path: PathLike, source: Source, level: Optional[str],
     with append_target(path) as file:
         if not (file and lib.files_is_typed(file.file)):
             return False
-        file.look("kept")
+        file.look()
         if not all(matches(name, field, file)
                    and (not field.is_dictionary or keeps_order(name, file, staged))
                    for name, field in zip(source.names, source.fields)):

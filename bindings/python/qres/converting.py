@@ -52,9 +52,7 @@ from .streams import (
     MEMORY_MAX,
     Stream,
     find_columns,
-    has_omitted_rows,
     read_table,
-    report_malformed,
     write_table,
 )
 from .table_files import Choice, File, Reader
@@ -91,8 +89,7 @@ class Converted:
     Attributes:
         rows: The number of rows in the output.
         columns: The number of columns in the output, or in its widest file.
-        is_complete: False if rows of the input were omitted because they are malformed
-            or damaged, or if a skipped entry of a directory or archive may hold rows.
+        is_complete: False if a skipped entry of a directory or archive may hold rows.
             A `Notice` gives the details.
     """
 
@@ -153,7 +150,7 @@ def require_libraries(name: str, libraries: set[str]) -> None:
 
 
 def check_hints(job: Job, input_format: str) -> None:
-    for hint in sorted(set(job.hints) - HINTS.get(input_format, {"time"})):
+    for hint in sorted(set(job.hints) - {"partial", *HINTS.get(input_format, ["time"])}):
         kinds = [words for key, words in (("table", "text"), ("xlsx", ".xlsx"))
                  if hint in HINTS[key]]
         raise UsageError(f"{job.name}: {hint}= applies only to {' and '.join(kinds)} "
@@ -174,7 +171,7 @@ def open_file(job: Job, path: str, hints: dict[str, Any]) -> File:
     as_text = options.pop("text", ())
     file = File(path, None, None, options)
     file.calls.aliases[path] = file.path = job.name
-    file.look("converted")
+    file.look()
     if as_text and (file.is_typed or job.output_format in ("csv", "jsonl")):
         raise UsageError(f"{job.name}: text= does not apply here; omit it")
     if "column_types" in hints and job.output_format == "csv":
@@ -266,8 +263,7 @@ def write_text(file: File, names: list[str], output: Any, form: int) -> Converte
     file.calls.bytes = FileSink(output)
     file.calls.run(lib.qres_file_export, file.file, selection, form, lib.on_write,
                    file.calls.handle)
-    return Converted(counts.rows, len(names),
-                     not report_malformed(file, counts.odd_rows))
+    return Converted(counts.rows, len(names))
 
 
 def export_file(job: Job, file: Reader, columns: Optional[Sequence[str]]) -> Converted:
@@ -294,9 +290,7 @@ def export_file(job: Job, file: Reader, columns: Optional[Sequence[str]]) -> Con
                 count = write_xlsx(stream, output, job.target)
             else:
                 count = write_arrow(stream, output, job.output_format == "stream")
-    omitted = [has_omitted_rows(one, 0) for one in file.files()
-               ] if count < file.row_count else []
-    return Converted(count, len(stream.schema), not any(omitted))
+    return Converted(count, len(stream.schema))
 
 
 def compress_text(job: Job) -> Converted:
@@ -348,10 +342,7 @@ def join_files(job: Job, inputs: list[Input], scratch: str) -> Converted:
     if job.output_format != "xlsx" and is_within(job.target, job.name):
         notify(f"{job.target}: readers of {job.name} may now find these rows twice; "
                "move the file out of that directory")
-    stored = (dataset.open_member(i) for i, path in enumerate(dataset.paths)
-              if path.lower().endswith(".qres"))
-    return Converted(done.rows, done.columns, done.is_complete
-                     and all(lib.files_is_complete(one.file) for one in stored))
+    return done
 
 
 def run_unpacked(job: Job, table: Unpacked, origin: str, scratch: str) -> Converted:
@@ -411,9 +402,7 @@ def run_job(job: Job, scratch: str) -> Converted:
         *(["pyarrow"] if job.output_format == "qres" else [])})
     if input_format == "table":
         file = open_with_common_types(job)
-        done = export_file(job, file, own_columns(job, file))
-        return Converted(done.rows, done.columns,
-                         done.is_complete and file.look_behind() is None)
+        return export_file(job, file, own_columns(job, file))
     staged = os.path.join(scratch, "table.qres")
     with open_stream(job, input_format) as stream:
         time = job.hints.get("time")
@@ -509,8 +498,7 @@ def convert_tree(job: Job, tree: Tree, storage_options: StorageOptions) -> Conve
             tree.check_earlier_types(outputs, job.common)
     tree.convert(outputs, convert_file)
     return Converted(sum(one.rows for one in results),
-                     max(one.columns for one in results),
-                     all(one.is_complete for one in results))
+                     max(one.columns for one in results))
 
 
 def convert_source(job: Job, to: Optional[str],
@@ -550,7 +538,7 @@ def convert(source: PathLike, target: PathLike, *,
             time_format: Optional[str] = None,
             column_types: Optional[ColumnTypes] = None,
             storage_options: StorageOptions = None,
-            to: Optional[str] = None) -> Converted:
+            to: Optional[str] = None, partial: bool = False) -> Converted:
     """Converts Parquet, Arrow, Excel or text files to or from .qres.
 
     This is the function behind `python -m qres convert`. It processes the rows in
@@ -582,6 +570,7 @@ def convert(source: PathLike, target: PathLike, *,
         storage_options: Options of the fsspec file system of either URL.
         to: The format in an output directory, such as `"csv"`. The default is
             `"parquet"` if the source has .qres files, and otherwise `"qres"`.
+        partial: Whether to convert only the readable rows, as for `open`.
 
     Returns:
         A `Converted` object with the size of the table.
@@ -602,12 +591,12 @@ def convert(source: PathLike, target: PathLike, *,
         raise UsageError("skip= and threads= must not be negative")
     hints = {"sheet": sheet, "text": [text] if isinstance(text, str) else text,
              "header": header, "skip": skip or None, "encoding": encoding, "time": time,
-             "time_format": time_format, "column_types": format_types(column_types)}
+             "time_format": time_format, "column_types": format_types(column_types),
+             "partial": partial or None}
     job = Job(source, source, target, "",
               [columns] if isinstance(columns, str) else columns,
               {hint: value for hint, value in hints.items() if value is not None},
               level, replace, threads)
     with file_errors(display_name(source)):
         done = convert_source(job, to, storage_options)
-    return dataclasses.replace(
-        done, is_complete=done.is_complete and not job.omissions.has_rows)
+    return dataclasses.replace(done, is_complete=not job.omissions.has_rows)

@@ -161,7 +161,7 @@ class Dataset(Reader):
         inputs = ffi.new("struct qres_input[]",
                          [lend_input(self.calls, one) for one in recipe.inputs])
         plan = ffi.new("struct qres_dataset_plan *", {
-            "inputs": inputs, "input_count": len(inputs), "allows_truncated": 1,
+            "inputs": inputs, "input_count": len(inputs),
             "filename": self.calls.text(recipe.filename),
             "partitioning": PARTITIONING[recipe.partitioning]})
         place = ffi.new("struct qres_dataset **")
@@ -207,7 +207,7 @@ class Dataset(Reader):
                     {**recipe.options, "date_order": recipe.date_order}, handle)
         file.calls = self.calls
         file.source = os.path.join(os.fsdecode(recipe.directory), path)
-        file.look(None).row_count = self.counts[index]
+        file.look().row_count = self.counts[index]
         return file
 
     # ---- the columns --------------------------------------------------------

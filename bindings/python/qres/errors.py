@@ -122,7 +122,7 @@ def own_words(text: str) -> str:
 
 
 ARGUMENT = re.compile(r"(?<= )(?:(columns|header|level|sheet|skip|text|threads|time|to)="
-                      r"|(time_format|column_types)\b=?)")
+                      r"|(time_format|column_types|partial(?= reads))\b=?)")
 
 
 def as_options(text: str) -> str:

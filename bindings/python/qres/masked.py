@@ -49,10 +49,7 @@ def unpack_masked(data: Any, threads: Optional[int],
         dtype, shape = json.loads(text_of(lib.qres_file_info(file.file).note))["array"]
     except (ValueError, KeyError, TypeError):
         raise DataError("the data is not an array; read it with qres.open") from None
-    damage = file.look().look_behind()
-    if damage is not None:
-        raise damage
-    columns = file.read(Choice(file.stored)).values()
+    columns = file.to_end().read(Choice(file.stored)).values()
     values = np.stack([np.ma.getdata(column) for column in columns], 1)
     mask = np.stack([np.ma.getmaskarray(column) for column in columns], 1)
     values = values.reshape(-1).view(dtype)

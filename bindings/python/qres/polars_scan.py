@@ -184,7 +184,7 @@ def scan_polars(source: Any, **options: Any) -> "polars.LazyFrame":
     """
     options.setdefault("threads", require("polars").thread_pool_size())
     table = source if isinstance(source, Table) else open_table(source, **options)
-    scan = Scan(table._reader.look())
+    scan = Scan(table._reader.to_end())
     fillers = {scan.filler: require("polars").Null()} if scan.schema else {}
     frame: polars.LazyFrame = importlib.import_module(
         "polars.io.plugins").register_io_source(scan, schema=fillers | scan.schema)

@@ -6,12 +6,12 @@ from dataclasses import dataclass
 from importlib.util import find_spec
 from typing import Any, Optional
 
-from ._native import ffi, lib
+from ._native import lib
 from .arrow import Producer, require
 from .arrow_writing import batch_reader, source_for_copy
-from .errors import ColumnError, DataError, QresError, notify
+from .errors import ColumnError, DataError, QresError
 from .row_times import time_for_copy, with_time_metadata
-from .table_files import Choice, File, Reader
+from .table_files import Reader
 from .tables import Table
 
 BATCH_CELLS = 1 << 19
@@ -134,26 +134,3 @@ def read_table(file: Reader, names: list[str], name: str) -> Stream:
     schema = with_time_metadata(schema, time)
     return Stream(name, schema, native_batches if is_native else converted_batches,
                   time)
-
-
-def report_malformed(file: File, count: int) -> bool:
-    if count:
-        notify(f"{file.path}: skipped {count} malformed row(s) that do not match the "
-               "columns of the table; check header= and skip=")
-    return count != 0
-
-
-def has_omitted_rows(file: File, count: int) -> bool:
-    """Warns if a stream of `count` rows lacks malformed rows of the file."""
-    if count < file.row_count:
-        keep: list[Any] = []
-        place = ffi.new("struct qres_rows **")
-        batch = ffi.new("const struct qres_batch **")
-        file.calls.run(lib.qres_file_read, file.file,
-                       file.lend(Choice([file.fields[0].name]), keep), place)
-        rows = ffi.gc(place[0], lib.qres_rows_close)
-        file.calls.run(lib.qres_rows_next, rows, batch)
-        while batch[0].row_count:
-            file.calls.run(lib.qres_rows_next, rows, batch)
-        return report_malformed(file, batch[0].left_out)
-    return False

@@ -76,7 +76,8 @@ class Reader(abc.ABC):
         self.fields: list[Field] = []
         self.note, self.note_text = Note(), b""
         self.arrow_index: list[str] = []  # see arrow_pandas.py
-        self.row_count = -1
+        self.row_count = -1  # as stored, including blank lines and malformed rows
+        self.length: Optional[int] = None  # the result of count_rows, once known
         self.is_typed = False  # a typed table, not a text table or an array
         self.open_ended: set[str] = set()
         self.zoned: Optional[Field] = None
@@ -111,6 +112,10 @@ class Reader(abc.ABC):
         """The row groups that statistics cannot rule out."""
 
     def look(self) -> "Reader":
+        return self
+
+    def to_end(self) -> "Reader":
+        """Like `look`, for a read up to the last row, which a truncated file lacks."""
         return self
 
     def field(self, name: str) -> Field:
@@ -294,11 +299,8 @@ class File(Reader):
                         else bytes(self.data),
                         portable_options(self.options), self.row_count >= 0)
 
-    def look(self, fate: Optional[str] = "read") -> "File":
-        """Finds out what the columns are, once.
-
-        fate   of the rows before damage, for the warning; None: no warning
-        """
+    def look(self) -> "File":
+        """Finds out what the columns are, once."""
         if self.row_count >= 0:
             return self
         with self.calls.raising():
@@ -317,9 +319,6 @@ class File(Reader):
         if lib.dataset_may_have_grown(self.file):
             self.open_ended = set(self.kinds)
         self.row_count = info.row_count
-        damage = self.look_behind() if self.fields and fate else None
-        if damage is not None:
-            notify(f"{damage}; only the first {self.row_count} rows are {fate}")
         if isinstance(self.data, Source):
             self.data.is_opening = False
         return self
@@ -388,14 +387,9 @@ class File(Reader):
         return (not self.numbers(self.places[name]).is_null
                 and self.may_have(name, "not null"))
 
-    def look_behind(self) -> Optional[DataError]:
-        """A file that was cut or damaged has fewer rows than were written."""
-        try:
-            if not lib.files_is_complete(self.file):
-                self.gather(Choice([self.fields[0].name], first=self.row_count), [])
-        except DataError as error:
-            return error
-        return None
+    def to_end(self) -> "File":
+        self.calls.run(lib.files_reach_end, self.look().file)
+        return self
 
 
 @contextlib.contextmanager

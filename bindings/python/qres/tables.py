@@ -50,7 +50,7 @@ class Rows:
     following exceptions.
 
     Raises:
-        DataError: The selected data is corrupt, or a file has changed.
+        DataError: The data is malformed, corrupt or truncated, or a file has changed.
         UsageError: The time range is invalid, or there is no timestamp column.
         FileError: A file cannot be read.
     """
@@ -275,8 +275,11 @@ class Table:
         return len(self), len(self.names)
 
     def __len__(self) -> int:
-        """Returns the number of rows."""
-        return self._reader.look().row_count
+        """Returns the number of rows that a read of the whole table returns."""
+        reader = self._reader
+        if reader.length is None:
+            reader.length = reader.to_end().count_rows()
+        return reader.length
 
     def __iter__(self) -> Iterator[str]:
         """Iterates over the column names."""
@@ -317,7 +320,8 @@ class Table:
         more = f" and {len(paths) - 1} more file(s)" if len(paths) > 1 else ""
         columns = ", ".join(f"{field.name}: {field.dtype}"
                             for field in self.fields)
-        return f"<qres.Table {paths[0]}{more}, {len(self)} rows, {columns}>"
+        count = self._reader.length or self._reader.row_count
+        return f"<qres.Table {paths[0]}{more}, {count} rows, {columns}>"
 
     def read(self, names: Union[str, Sequence[str], None] = None, *,
              start: Any = None, stop: Any = None,
@@ -352,7 +356,12 @@ class Table:
         if rows is not None and not isinstance(rows, slice):
             raise UsageError(f"invalid rows {rows!r}: expected a slice, such as "
                              "slice(0, 10)")
-        first, end, step = (rows or slice(None)).indices(len(self))
+        rows = rows or slice(None)
+        first, end, step = rows.indices(reader.row_count)
+        if end != rows.stop or first != (rows.start or 0):  # relative to the end
+            reader.to_end()
+        if reader.length and end == rows.stop and end >= reader.length:
+            end = reader.row_count  # slices also count blank lines, unlike len()
         if step != 1:
             raise UsageError(f"invalid rows {rows!r}: the step must be 1")
         start, stop = time_text(start), time_text(stop)
@@ -387,7 +396,7 @@ class Table:
             UsageError: A file has no timestamp column.
             DataError: The columns are corrupt.
         """
-        is_empty = not len(self)
+        is_empty = not self._reader.to_end().row_count
         return concatenate("timestamps", [
             read_timestamps(file) for file in self._reader.files()
             if file.row_count or is_empty])
@@ -477,13 +486,13 @@ def open_table(path: Union[PathLike, bytes, BinaryIO, Sequence[PathLike]], *,
                column_types: Optional[ColumnTypes] = None,
                storage_options: Optional[dict[str, Any]] = None,
                filename: Union[bool, str] = False,
-               hive_partitioning: Optional[bool] = None) -> Table:
+               hive_partitioning: Optional[bool] = None,
+               partial: bool = False) -> Table:
     """Opens one or more files as a table.
 
     The columns of a .qres file are decoded only when they are requested. A directory or
-    pattern includes rows that are still in a recorder's write-ahead logs. A truncated
-    file yields its complete row groups, with a `Notice`. Directories are read
-    recursively. spec/inference.md describes which files are read and how their
+    pattern includes rows that are still in a recorder's write-ahead logs. Directories
+    are read recursively. spec/inference.md describes which files are read and how their
     columns are matched.
 
     Parquet and Arrow files, zip archives and .zst, .xz and .bz2 files are first copied
@@ -515,6 +524,8 @@ def open_table(path: Union[PathLike, bytes, BinaryIO, Sequence[PathLike]], *,
             string is another name for that column.
         hive_partitioning: Whether directories such as `site=a` become columns. By
             default, only those below the given directory do.
+        partial: Whether to skip malformed rows and damaged or missing row groups,
+            with a `Notice`. By default, a read that needs them raises `DataError`.
 
     Returns:
         A `Table` with the rows of all files.
@@ -527,7 +538,7 @@ def open_table(path: Union[PathLike, bytes, BinaryIO, Sequence[PathLike]], *,
     """
     options = {"time": time, "time_format": time_format, "prior": prior,
                "threads": threads, "memory_max": memory_max, "header": header,
-               "skip": skip, "encoding": encoding,
+               "skip": skip, "encoding": encoding, "partial": partial,
                "column_types": format_types(column_types)}
     if not isinstance(filename, (bool, str)) or filename == "":
         raise UsageError(f"invalid filename {filename!r}: expected True, False or the "

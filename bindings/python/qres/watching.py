@@ -171,7 +171,7 @@ def watch_files(paths: list[str], hints: dict[str, Any],
 def watch(table: Union[Table, PathLike, Any], *, time: Optional[str] = None,
           time_format: Optional[str] = None, header: Union[int, str, None] = None,
           skip: int = 0, encoding: Optional[str] = None,
-          sensor: Optional[str] = None) -> Watched:
+          sensor: Optional[str] = None, partial: bool = False) -> Watched:
     """Detects offline, stuck and faulty sensors by comparing related columns.
 
     Requires a timestamp column and several days of readings, in any order. A long
@@ -192,6 +192,7 @@ def watch(table: Union[Table, PathLike, Any], *, time: Optional[str] = None,
             it is detected.
         sensor: The columns that name the sensor in each row of a long table, separated
             by commas, or `"none"`. By default they are detected.
+        partial: Whether to use only the readable rows, as for `open`.
 
     Returns:
         A `Watched` object with the detected events.
@@ -201,6 +202,6 @@ def watch(table: Union[Table, PathLike, Any], *, time: Optional[str] = None,
             example because it has no timestamp column.
     """
     given = {"time": time, "time_format": time_format, "header": header, "skip": skip,
-             "encoding": encoding}
+             "encoding": encoding, "partial": partial}
     with input_files(table, given) as (paths, hints):
         return watch_files(paths, hints, sensor)

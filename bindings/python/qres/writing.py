@@ -46,7 +46,7 @@ def plan_append(path: PathLike, columns: list[Column], note: Note,
                 max_error: Bound, add_columns: bool) -> tuple[Optional[str], NewTypes]:
     """Converts the columns to those of the file. Returns the bounds and new types."""
     try:
-        file = File(path, None, None, {"only_qres": True}).look("kept")
+        file = File(path, None, None, {"only_qres": True}).look()
     except DataError:
         return None, NewTypes()  # who appends is told the reason
     try:
@@ -169,7 +169,7 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
     elif isinstance(frame, Rows) and max(rows) and any(one.zone for one in columns):
         with append_target(path) as file:
             if file and lib.files_is_typed(file.file):
-                report_lost_offsets(frame._reader, frame._names, file.look("kept"))
+                report_lost_offsets(frame._reader, frame._names, file.look())
 
 
 def push_with_types(path: PathLike, calls: Calls, plan: Plan, columns: list[Column],
@@ -301,7 +301,7 @@ def is_placeholder(path: PathLike, frame: Any) -> bool:
     with append_target(path) as file:
         if file is None:
             return False
-        fields = file.look("kept").fields
+        fields = file.look().fields
         names = frame if isinstance(frame, dict) else getattr(
             frame, "column_names", getattr(frame, "columns", ()))
         return (file.is_typed
@@ -324,7 +324,7 @@ def without_new_index(path: PathLike, frame: Any, dropped: set[str]) -> Any:
     names = stored_names([*index.names, *arrays], index.nlevels)
     added = set(names) - set(stored_names(arrays))
     with append_target(path) as file:
-        if file is None or file.look("kept").note.index or file.arrow_index or any(
+        if file is None or file.look().note.index or file.arrow_index or any(
                 name.lower() == own.strip().lower()
                 for name in added for own in file.stored):
             return frame

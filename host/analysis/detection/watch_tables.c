@@ -262,6 +262,7 @@ static int open_watched_file(struct watch_tables *all,
                                          .time_format =
                                              all->options.time_format,
                                          .hints = all->options.hints,
+                                         .partial = all->options.partial,
                                          .notice = pass_notice,
                                          .context = all};
 
@@ -290,13 +291,14 @@ static int order_table(struct watch_tables *all, struct watch_table *table,
     RETURN_IF_ERROR(number_table_describe(
         &table->data, is_unaligned ? TIMES_OPTIONAL : TIMES_REQUIRED, fault));
     RETURN_IF_ERROR(number_table_times(&table->data, order, fault));
-    all->is_muted = true;
     if (all->date_warning.text[0] == '\0') {
         all->date_warning = table->data.date_warning;
     }
     if (!is_unaligned) {
         drop_strays(order);
     }
+    RETURN_IF_ERROR(number_table_check_times(&table->data, order, fault));
+    all->is_muted = true;
     RETURN_IF_ERROR(row_order_sort(order));
     table->first_s = order->stamps[order->rows[0]].time_s;
     table->last_s = order->stamps[order->rows[order->count - 1]].time_s;

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "number_table.h"
+#include "open_file.h"
 #include "series_scan.h"
 #include "series_store.h"
 
@@ -189,6 +190,7 @@ static int add_file(struct hourly_reader *reader, const char *path,
         fault);
 
     if (result == QRES_OK) {
+        table.file->omits_rows = request->state != NULL;
         result = add_table(reader, &table, fault);
     }
     if (request->state == NULL) {

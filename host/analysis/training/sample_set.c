@@ -210,7 +210,6 @@ static int take_table(struct sample_set *set, struct number_table *table,
     set->series_count = (uint32_t)fields->count;
     set->left_out = table->field_count - set->series_count;
     set->rows = table->row_count;
-    set->malformed_rows = table->malformed_rows;
     width = qres_type_width(set->type);
     RETURN_IF_ERROR(allocate_samples(set));
     for (uint32_t i = 0; i < set->series_count; i++) {

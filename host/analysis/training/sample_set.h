@@ -46,7 +46,6 @@ struct sample_set {
     uint32_t series_count;
     uint32_t left_out; /* columns that hold no numbers */
     uint64_t rows;
-    uint64_t malformed_rows; /* omitted: they lack the table's columns */
     enum qres_type type;
     bool is_text; /* the bytes of a CSV file, as one series of u8 */
 };
@@ -94,8 +93,7 @@ struct vector_file {
     int32_t *values; /* [count][length] */
     size_t count;
     size_t length;
-    uint64_t malformed_rows; /* omitted from a table */
-    bool is_raw;             /* the values were 32-bit integers already */
+    bool is_raw; /* the values were 32-bit integers already */
 };
 
 /*

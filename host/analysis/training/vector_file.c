@@ -48,7 +48,14 @@ static int read_cells(struct list_reader *reader, const char *path,
     choice.view = VIEW_F64;
     choice.reading = (struct qres_options){.bytes = reader->bytes.data,
                                            .size = reader->bytes.size};
-    RETURN_IF_ERROR(sample_set_load(&reader->set, path, &choice, fault));
+    if (sample_set_load(&reader->set, path, &choice, fault) != QRES_OK &&
+        strstr(fault->reason, " is malformed, ") != NULL) {
+        *fault = (struct fault){0}; /* vectors are never partial */
+        (void)fault_set(fault, QRES_E_RANGE,
+                        "rows have different lengths; separate the numbers "
+                        "with spaces, or complete each row");
+    }
+    RETURN_IF_ERROR(fault->result);
     RETURN_IF_ERROR(
         ARRAY_RESIZE(&reader->numbers, (size_t)set->rows * set->series_count));
     for (size_t i = 0; i < reader->numbers.count; i++) {
@@ -166,11 +173,7 @@ static int read_list_table(struct list_reader *reader, const char *path) {
                          "contains non-numeric or out-of-range values; "
                          "expected only finite numbers");
     }
-    return result != QRES_OK || reader->set.malformed_rows == 0
-               ? result
-               : fault_set(fault, QRES_E_DATA,
-                           "rows have different lengths; separate the numbers "
-                           "with spaces, or complete each row");
+    return result;
 }
 
 static int read_list(struct list_reader *reader, const char *path,
@@ -289,7 +292,6 @@ static int read_vectors(struct vector_file *file, struct list_reader *reader,
     RETURN_IF_ERROR(read_cells(reader, path, *choice, reader->fault));
     file->count = (size_t)set->rows;
     file->length = set->series_count;
-    file->malformed_rows = set->malformed_rows;
     file->is_raw = set->type == QRES_TYPE_I32;
     /* Skipping a column would shift all later weights. */
     return set->left_out == 0

@@ -96,6 +96,7 @@ static int write_scan(struct scan_export *export,
         result = format_write_table(&writer, pass_scan_batches, scan);
     }
     format_close(&writer);
+    files_say_omitted(&scan->dataset->reporter, &scan->counts);
     files_say_cells(&scan->dataset->reporter, &scan->unconverted,
                     "written as null");
     /* The rows before a damaged row group are still written. */

@@ -324,17 +324,7 @@ static int list_file_groups(struct dataset_loader *loader, size_t number) {
     const struct qres_info *info = &file->open->info;
     const struct group_index *index = &file->open->printer.index;
 
-    if (!index->is_complete && loader->plan->allows_truncated == 0) {
-        return fault_at(loader->fault, QRES_E_END, index->end,
-                        "truncated file: no further complete chunk");
-    }
-    if (!index->is_complete && !loader->is_muted) {
-        dataset_warn(dataset, file->path,
-                     "truncated file: no further complete chunk (at byte "
-                     "%llu); only the first %llu rows are read",
-                     (unsigned long long)index->end,
-                     (unsigned long long)info->row_count);
-    }
+    RETURN_IF_ERROR(files_check_end(file->open, loader->fault));
     if (info->field_count == 0 && index->places.count != 0) {
         return fault_set(loader->fault, QRES_E_ARG,
                          "the file is not a table; remove it from the list");
@@ -742,11 +732,10 @@ static int check_dataset_plan(const struct qres_dataset_plan *plan,
         return fault_set(fault, QRES_E_ARG, "the list of paths is empty");
     }
     if (plan->partitioning > QRES_PARTITIONS_ALL ||
-        plan->allows_truncated > 1 ||
         memcmp(plan->later, zeroed.later, sizeof plan->later) != 0) {
         return fault_set(fault, QRES_E_ARG,
-                         "plan: partitioning must be 0 to 2, allows_truncated "
-                         "0 or 1, and the reserved field 'later' 0");
+                         "plan: partitioning must be 0 to 2, and the "
+                         "reserved field 'later' 0");
     }
     for (uint64_t i = 0; i < plan->input_count; i++) {
         const struct qres_input *input = &plan->inputs[i];

@@ -164,7 +164,7 @@ static void report_omissions(struct qres_scan *scan) {
     const char *path = scan->unconverted_path;
     char fate[128] = "read as null";
 
-    files_say_malformed(reporter, scan->counts.odd_rows);
+    files_say_omitted(reporter, &scan->counts);
     files_say_times(reporter, &scan->counts);
     if (path != NULL && scan->dataset->files.count > 1) {
         size_t size = strlen(path);
@@ -193,7 +193,10 @@ static int advance_scan(struct qres_scan *scan) {
                                  &scan->unconverted, &scan->fault);
     }
     if (result != QRES_OK) {
-        return result;
+        const struct qres_file culprit = {.options = *options,
+                                          .blamed = scan->path};
+
+        return files_skip_damage(&culprit, &scan->fault);
     }
     if (found->counts.text_cells != 0 && scan->unconverted_path == NULL) {
         scan->unconverted_path = scan->path;

@@ -181,6 +181,7 @@ static int read_input_batches(struct typed_merge *typed, typed_merge_step *step,
     struct fault *fault = &typed->merge->fault;
     uint64_t malformed;
 
+    typed->file->self->omits_rows = true; /* a merge is never partial */
     qres_rows_close(typed->values);
     RETURN_IF_ERROR(
         files_rows_open(typed->file, &part, false, &typed->values, fault));

@@ -116,13 +116,14 @@ int files_fail_early(const struct qres_options *options,
 
 void files_notice(const struct qres_file *file, const char *text) {
     struct qres_error notice = {0};
-    size_t size = strlen(file->name);
+    const char *name = file->blamed != NULL ? file->blamed : file->name;
+    size_t size = strlen(name);
 
     if (file->options.notice != NULL) {
         struct c_locale *locale = c_locale_suspend();
 
         (void)snprintf(notice.text, sizeof notice.text, "%s: %s",
-                       file->name + (size > 100 ? size - 100 : 0), text);
+                       name + (size > 100 ? size - 100 : 0), text);
         file->options.notice(file->options.context, &notice);
         c_locale_resume(locale);
     }
@@ -143,7 +144,47 @@ int files_incomplete(const struct qres_file *file, struct fault *fault,
         return fault_set(fault, result, "%.170s; --partial reads the rest",
                          cause);
     }
-    (void)snprintf(text, sizeof text, "%s; the result is partial", cause);
+    (void)snprintf(text, sizeof text, "%s; " FILES_PARTIAL, cause);
     files_notice_options(file, text);
     return QRES_OK;
+}
+
+void files_say_omitted(const struct qres_file *file,
+                       const struct qres_counts *counts) {
+    unsigned long long count = counts->odd_rows + counts->unread_rows;
+    char text[120];
+
+    if (count != 0 && file->options.partial != 0) {
+        (void)snprintf(
+            text, sizeof text, "skipped %llu %srow%s%s; " FILES_PARTIAL, count,
+            counts->unread_rows == 0 ? "malformed " : "", count == 1 ? "" : "s",
+            counts->unread_rows == 0 ? "" : " without a valid timestamp");
+        files_notice(file, text);
+    }
+}
+
+int files_skip_damage(const struct qres_file *file, struct fault *fault) {
+    const struct fault damage = *fault;
+    char cause[sizeof damage.reason + 40];
+
+    if (!damage.has_offset || file->omits_rows ||
+        (damage.result != QRES_E_DATA && damage.result != QRES_E_CHECKSUM &&
+         damage.result != QRES_E_END)) {
+        return damage.result;
+    }
+    (void)snprintf(cause, sizeof cause, "%s (at byte %llu)", damage.reason,
+                   (unsigned long long)damage.offset);
+    *fault = file->options.partial != 0
+                 ? (struct fault){0}
+                 : (struct fault){.has_offset = true, .offset = damage.offset};
+    return files_incomplete(file, fault, damage.result,
+                            fault->has_offset ? damage.reason : cause);
+}
+
+int files_check_end(const struct qres_file *file, struct fault *fault) {
+    if (!file->printer.index.is_complete) {
+        (void)fault_at(fault, QRES_E_END, file->printer.index.end,
+                       "truncated file: no further complete chunk");
+    }
+    return files_skip_damage(file, fault);
 }

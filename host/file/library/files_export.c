@@ -60,31 +60,10 @@ static int export_original(struct export *export,
     return result;
 }
 
-void files_say_malformed(const struct qres_file *file, uint64_t row_count) {
-    char text[100];
-
-    if (row_count != 0) {
-        (void)snprintf(
-            text, sizeof text,
-            "skipped %llu malformed row(s); `qres decompress` restores them",
-            (unsigned long long)row_count);
-        files_notice(file, text);
-    }
-}
-
 void files_say_times(const struct qres_file *file,
                      const struct qres_counts *counts) {
-    uint64_t timeless = counts->timeless_rows + counts->unread_rows;
     char text[400];
 
-    if (timeless != 0) {
-        (void)snprintf(text, sizeof text,
-                       "skipped %llu row(s) in which column \"%s\" has no "
-                       "timestamp in the format %s",
-                       (unsigned long long)timeless, counts->time_name,
-                       counts->time_format);
-        files_notice(file, text);
-    }
     if (counts->doubtful_rows != 0) {
         (void)snprintf(text, sizeof text,
                        "ambiguous timestamps in column \"%s\": parsed as %s, "
@@ -118,7 +97,7 @@ static void say_count(const struct qres_file *file, uint64_t count,
 /* What an export lacks is nowhere else to be seen. */
 static void say_left_out(const struct qres_file *file,
                          const struct qres_counts *counts) {
-    say_count(file, counts->odd_rows, "malformed rows skipped");
+    files_say_omitted(file, counts);
     say_count(file, counts->text_columns,
               "text columns omitted from the array");
     files_say_times(file, counts);
@@ -139,6 +118,8 @@ static int print_export(struct export *export, struct print_job *job,
     job->in = &export->in;
     job->out = &export->out;
     job->format = format;
+    job->refuse = files_refusal(export->file);
+    job->skip_damage = files_skip_damage;
     job->progress.call = options->progress;
     job->progress.context = options->context;
     job->encoding_warning = warning;
@@ -174,7 +155,8 @@ static int pass_batches(void *context, struct format_writer *writer,
         return pass_rows(export->rows, writer, take);
     }
     /* An intact array has no nulls to look for, and its index has its size. */
-    if (writer->is_array && printer->index.is_complete) {
+    if (writer->is_array && printer->index.is_complete &&
+        export->file->options.partial == 0) {
         return take(writer, &all);
     }
     result = files_rows_open(export->file, &export->selection, true, &again,

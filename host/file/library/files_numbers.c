@@ -447,8 +447,8 @@ int files_rows_take_group(struct qres_rows *rows) {
     uint64_t before = rows->counts.rows;
     size_t room = QRES_TABLE_TEXT_MAX;
 
-    if (NATIVE_ONLY(true)) {
-        printer_skip_odd_rows(printer);
+    if (NATIVE_ONLY(true) || printer->chosen_count == 0) {
+        RETURN_IF_ERROR(printer_skip_odd_rows(printer));
     }
     for (uint32_t i = 0; i < printer->chosen_count; i++) {
         if (printer->source.kind != SOURCE_CSV) {

@@ -62,7 +62,6 @@ static int gather(struct qres_rows *rows) {
     }
     if (result != QRES_OK) {
         keep_rows(rows, 0, before);
-        rows->more = false;
         (void)fault_set(&rows->fault, result, "cannot read rows: %s",
                         qres_result_text(result));
     }
@@ -125,8 +124,11 @@ int files_rows_next(struct qres_rows *rows) {
         rows->given = 0;
     }
     while (rows->more && rows->count < wanted && result == QRES_OK) {
-        result = gather(rows);
+        result = gather(rows) == QRES_OK
+                     ? QRES_OK
+                     : files_skip_damage(rows->file, &rows->fault);
         if (result == QRES_OK && !rows->more && NATIVE_ONLY(!rows->is_export)) {
+            files_say_omitted(rows->file, &rows->counts);
             files_say_times(rows->file, &rows->counts);
             files_say_cells(rows->file, &rows->unconverted, "read as null");
             if (rows->as != QRES_AS_TEXT && rows->counts.rows != 0) {
@@ -301,6 +303,7 @@ int files_rows_open(const struct qres_file *file,
     }
     made->is_export = is_export;
     result = open_row_printer(made, given, NULL, 0);
+    made->job.refuse = files_refusal(file);
     made->job.progress = (struct progress){options->progress, options->context};
     if (result == QRES_OK && NATIVE_ONLY(!is_export) &&
         (given->filter_count != 0 || options->threads != 0)) {

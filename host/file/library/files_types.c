@@ -111,6 +111,7 @@ void files_types_check(const char *path, const struct qres_options *options) {
     struct qres_file *file = NULL;
 
     if (own.notice != NULL && qres_open(&file, path, &own, NULL) == QRES_OK) {
+        file->omits_rows = true;
         read_declared_columns(file);
     }
     qres_file_close(file);

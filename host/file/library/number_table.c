@@ -251,7 +251,6 @@ int number_table_finish(struct number_table *table,
                         struct table_cursor *cursor) {
     if (cursor->result == QRES_OK && cursor->rows != NULL) {
         table->row_count = cursor->first;
-        table->malformed_rows = cursor->rows->batch.left_out;
     }
     return table_cursor_close(cursor, QRES_OK);
 }
@@ -295,12 +294,20 @@ bool numbers_exist(const double *values, size_t count) {
     return false;
 }
 
+static bool is_time_null(const struct table_cursor *cursor, size_t row) {
+    bool is_null = false;
+
+    for (uint32_t i = 0; i < cursor->table->key.count; i++) {
+        is_null |= !batch_is_present(&cursor->cells[i], row);
+    }
+    return is_null;
+}
+
 int number_table_times(struct number_table *table, struct row_order *order,
                        struct fault *fault) {
     struct table_cursor cursor = table_cursor_times(table, true, fault);
     ARRAY(struct row_stamp) stamps = {0};
     bool has_time = false;
-    char text[100];
 
     while (table_cursor_next(&cursor)) {
         cursor.result = cursor.count < UINT32_MAX - cursor.first
@@ -309,26 +316,38 @@ int number_table_times(struct number_table *table, struct row_order *order,
         for (size_t i = 0; i < cursor.count && cursor.result == QRES_OK; i++) {
             stamps.items[stamps.count] =
                 table_cursor_stamp(&cursor, i, &order->has_zone);
+            order->null_count += is_time_null(&cursor, i);
             has_time |= stamps.items[stamps.count++].time_s != NO_TIME;
         }
     }
     order->stamps = stamps.items;
     order->row_count = stamps.count;
     RETURN_IF_ERROR(number_table_finish(table, &cursor));
-    if (NATIVE_ONLY(table->malformed_rows != 0)) {
-        (void)snprintf(text, sizeof text,
-                       "skipped %llu malformed row%s (not matching the columns "
-                       "of the table)",
-                       (unsigned long long)table->malformed_rows,
-                       table->malformed_rows == 1 ? "" : "s");
-        files_notice(table->file, text);
-    }
     return has_time ? QRES_OK
                     : fault_set(fault, QRES_E_ARG,
                                 stamps.count == 0
                                     ? "no rows found; expected a table"
                                     : "no row has a valid timestamp; check "
                                       "--time and --time-format");
+}
+
+int number_table_check_times(const struct number_table *table,
+                             const struct row_order *order,
+                             struct fault *fault) {
+    size_t count = 0;
+    char cause[120];
+
+    for (size_t row = 0; row < order->row_count; row++) {
+        count += order->stamps[row].time_s == NO_TIME;
+    }
+    if (count <= order->null_count) {
+        return QRES_OK;
+    }
+    (void)snprintf(cause, sizeof cause,
+                   "%zu row(s) have an invalid or implausible timestamp; check "
+                   "--time and --time-format",
+                   count - order->null_count);
+    return files_incomplete(table->file, fault, QRES_E_DATA, cause);
 }
 
 /* ---- rows in the order of time ------------------------------------------- */

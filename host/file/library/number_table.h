@@ -33,6 +33,7 @@ struct row_order {
     size_t count;
     bool is_sorted; /* `rows` is in the order of the file */
     bool has_zone;
+    size_t null_count; /* rows whose timestamp is null */
 };
 
 /* It may be moved, and must be closed even if opening failed. */
@@ -47,7 +48,6 @@ struct number_table {
     /* From number_table_load(); the counts also from number_table_times(): */
     struct qres_buffer *columns; /* [field_count]; empty unless loaded */
     size_t row_count;
-    uint64_t malformed_rows; /* omitted */
 };
 
 enum time_need { TIMES_IGNORED, TIMES_OPTIONAL, TIMES_REQUIRED };
@@ -82,11 +82,15 @@ static inline double *number_table_values(const struct number_table *table,
 bool numbers_exist(const double *values, size_t count);
 
 /*
- * Reads the stamps of a zeroed order, and sends a notice of malformed rows.
- * Without a key, row N has the time N seconds. QRES_E_ARG if no row has a time.
+ * Reads the stamps of a zeroed order. Without a key, row N has the time N
+ * seconds. QRES_E_ARG if no row has a time.
  */
 int number_table_times(struct number_table *table, struct row_order *order,
                        struct fault *fault);
+/* Fails if a row has lost its stamp, unless its timestamp is null. */
+int number_table_check_times(const struct number_table *table,
+                             const struct row_order *order,
+                             struct fault *fault);
 /*
  * Fills in `rows`. Rows with equal timestamps keep their order, or reverse it
  * if the table is mostly newest first. Returns 0 or QRES_E_MEMORY.

@@ -55,6 +55,7 @@ struct files_preamble {
  */
 
 #define FILES_MEMORY_DEFAULT ((uint64_t)1 << 30)
+#define FILES_PARTIAL        "the result is partial" /* ends such a notice */
 
 struct files_details;
 struct header_cache;
@@ -76,10 +77,11 @@ struct qres_file {
     bool is_foreign;            /* the input is not a .qres file */
     bool is_converted;
     bool has_inferred_times;
-    bool keeps_timestamps;         /* see files_types.c */
-    bool is_spent;                 /* the bytes of a pipe were handed on */
-    bool is_known;                 /* it was tried: see files_know */
-    struct fault fault;            /* why it could not be */
+    bool keeps_timestamps; /* see files_types.c */
+    bool omits_rows;       /* only counts malformed ones; the caller decides */
+    bool is_spent;         /* the bytes of a pipe were handed on */
+    bool is_known;         /* it was tried: see files_know */
+    struct fault fault;    /* why it could not be */
     struct files_details *details; /* what qres_file_details found; or NULL */
     struct time_columns inferred_times; /* see typed_infer_times */
     bool has_directory;                 /* see files_directory */
@@ -141,6 +143,21 @@ void files_notice_options(const struct qres_file *file, const char *text);
 QRES_MUST_CHECK int files_incomplete(const struct qres_file *file,
                                      struct fault *fault, int result,
                                      const char *cause);
+/* The `refuse` of a job that reads rows for the user. */
+static inline print_refuse *files_refusal(const struct qres_file *file) {
+    return file->options.partial != 0 || file->omits_rows ? NULL
+                                                          : files_incomplete;
+}
+/* With `partial`, notifies of the rows that such a job has omitted. */
+void files_say_omitted(const struct qres_file *file,
+                       const struct qres_counts *counts);
+/*
+ * Passes a damaged or truncated row group to files_incomplete, and clears the
+ * fault if the read may continue. Returns fault->result.
+ */
+int files_skip_damage(const struct qres_file *file, struct fault *fault);
+/* The same for the end of a file, after files_know, without reading rows. */
+int files_check_end(const struct qres_file *file, struct fault *fault);
 /* files_text.c: notifies once per file, unless the text is empty. */
 void files_warn_of_encoding(const struct qres_file *file, const char *text);
 void files_check_encoding(const struct qres_file *file,
@@ -152,7 +169,6 @@ void files_say_unsplit(const struct qres_file *file,
 /* files_export.c: what was chosen by time may lack rows that have none. */
 void files_say_times(const struct qres_file *file,
                      const struct qres_counts *counts);
-void files_say_malformed(const struct qres_file *file, uint64_t row_count);
 /* One notice per column; see unconverted_report. */
 void files_say_cells(const struct qres_file *file, struct unconverted *cells,
                      const char *fate);

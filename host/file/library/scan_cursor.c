@@ -305,6 +305,7 @@ static int decode_scan_columns(struct scan_cursor *cursor, bool is_tested,
     if (result != QRES_OK) {
         return result;
     }
+    decoder->rows->job.refuse = files_refusal(cursor->file);
     exchange_columns(plan, decoder, batch);
     result = files_rows_decode(decoder->rows, group, &batch->fault);
     exchange_columns(plan, decoder, batch);

@@ -48,9 +48,6 @@ static int next_file_rows(struct scan_reader *reader) {
     if (rows->printer.index.places.count == 1 && rows->batch_rows == 0) {
         reader->source.joins_batches = false; /* no other batch follows */
     }
-    if (batch->row_count == 0) {
-        files_say_malformed(rows->file, batch->left_out);
-    }
     return QRES_OK;
 }
 

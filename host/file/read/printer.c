@@ -5,6 +5,8 @@
  */
 #include "file_read_private.h"
 
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,6 +18,9 @@
 #include "table_batch.h"
 #include "text_csv.h"
 #include "stored_kind.h"
+#include "utf8.h"
+
+#define QUOTED_LINE_MAX 60 /* bytes of a malformed row in a message */
 
 /* ---- rows --------------------------------------------------------------- */
 
@@ -47,6 +52,48 @@ int printer_set_cell(struct printer *printer, uint32_t index,
     return keep_cell_text(printer, cell, &printer->texts, &printer->row[index]);
 }
 
+int printer_refuse_row(const struct printer *printer, uint32_t row,
+                       const char *format, ...) {
+    const struct print_job *job = printer->job;
+    bool has_lines = printer->text != NULL && !printer->is_json;
+    unsigned long long number = printer->group_row + row + 1;
+    char cause[sizeof printer->fault->reason];
+    va_list arguments;
+    size_t size;
+
+    if (job->refuse == NULL) {
+        return QRES_OK;
+    }
+    number += has_lines ? qres_dialect_lines(&printer->table.dialect) : 0;
+    size = (size_t)snprintf(cause, sizeof cause, "%s %llu ",
+                            has_lines ? "line" : "row", number);
+    va_start(arguments, format);
+    (void)vsnprintf(cause + size, sizeof cause - size, format, arguments);
+    va_end(arguments);
+    return job->refuse(job->file, printer->fault, QRES_E_DATA, cause);
+}
+
+static int omit_malformed_row(struct printer *printer, uint32_t row,
+                              struct qres_cell line) {
+    const struct qres_dialect *dialect = &printer->table.dialect;
+    struct qres_cell text = qres_cell_trim(line, "\r\n", "\r\n");
+    size_t cells = qres_row_count_cells(text, dialect->separator);
+    int size = (int)utf8_prefix_size(text.text, text.size, QUOTED_LINE_MAX);
+
+    printer->counts->odd_rows++;
+    if (printer->source.rewrite != NULL || cells == dialect->columns) {
+        return printer_refuse_row(printer, row,
+                                  "is malformed, and cannot be split into the "
+                                  "table's columns: '%.*s'; correct it",
+                                  size, text.text);
+    }
+    return printer_refuse_row(
+        printer, row,
+        "is malformed, with %zu cell%s instead of %u: '%.*s'; correct it",
+        cells, cells == 1 ? "" : "s", (unsigned)dialect->columns, size,
+        text.text);
+}
+
 static int take_cell(void *context, uint32_t row, uint32_t column,
                      struct qres_cell cell) {
     struct printer *printer = context;
@@ -55,9 +102,9 @@ static int take_cell(void *context, uint32_t row, uint32_t column,
         return QRES_OK;
     }
     if (column == QRES_TABLE_ODD) {
-        printer->counts->odd_rows +=
-            !qres_line_is_extra(&printer->table.dialect, cell);
-        return QRES_OK;
+        return qres_line_is_extra(&printer->table.dialect, cell)
+                   ? QRES_OK
+                   : omit_malformed_row(printer, row, cell);
     }
     RETURN_IF_ERROR(keep_cell_text(printer, cell, &printer->texts,
                                    &printer->row[printer->positions[column]]));
@@ -99,13 +146,13 @@ static int skip_odd_row(void *context, uint32_t row, uint32_t column,
     return QRES_OK;
 }
 
-/* printer_rows reports any error. */
-void printer_skip_odd_rows(struct printer *printer) {
+/* printer_rows reports any error other than a refusal. */
+int printer_skip_odd_rows(struct printer *printer) {
     printer->split.rows.count = 0;
     printer->split.cells.count = 0;
     printer->split.texts.size = 0;
-    if (printer->text != NULL && !printer->is_verbatim &&
-        printer->chosen_count != 0 && printer->table.group.odd.size != 0) {
+    if (printer->text != NULL && printer->column_count != 0 &&
+        printer->table.group.odd.size != 0) {
         qres_table_decoder_tell(printer->text, printer->is_chosen,
                                 skip_odd_row);
         printer->skips_odd_rows =
@@ -113,6 +160,7 @@ void printer_skip_odd_rows(struct printer *printer) {
             QRES_OK;
         qres_table_decoder_tell(printer->text, printer->is_chosen, take_cell);
     }
+    return printer->fault->result;
 }
 
 struct qres_cell printer_unquote(struct printer *printer, uint32_t index) {

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base_platform.h"
 #include "file_meanings.h"
 #include "progress.h"
 #include "rewritten.h"
@@ -42,6 +43,10 @@ typedef int print_infer_times(const struct qres_file *file,
                               const struct time_key *given,
                               struct time_columns *times, struct fault *fault);
 
+/* Fails a read that would omit a row; see files_incomplete. */
+typedef int print_refuse(const struct qres_file *file, struct fault *fault,
+                         int result, const char *cause);
+
 struct print_job {
     struct input *in;
     struct output *out;
@@ -53,9 +58,12 @@ struct print_job {
     struct time_choice time;        /* zeroed: as the file says, or found */
     const char *column_types;       /* see column_types_parse; or NULL */
     print_infer_times *infer_times; /* or NULL */
-    const struct qres_file *file;   /* for that */
-    bool converts_syntax; /* CSV output is never JSON or aligned text */
-    bool wants_times;     /* they are looked for even if no span needs them */
+    print_refuse *refuse;           /* NULL: omitted rows are only counted */
+    /* For print_rows; see files_skip_damage. NULL: damage is an error. */
+    int (*skip_damage)(const struct qres_file *file, struct fault *fault);
+    const struct qres_file *file; /* for these three */
+    bool converts_syntax;         /* CSV output is never JSON or aligned text */
+    bool wants_times; /* they are looked for even if no span needs them */
     const struct qres_prior *prior; /* for a file that names it; or NULL */
 
     const struct page_directory *directory; /* to read single pages; or NULL */
@@ -94,7 +102,10 @@ int printer_next(struct printer *printer, bool *more, struct fault *fault);
  * read. Those that split into cells go to `split` instead. Sets
  * `skips_odd_rows` on success.
  */
-void printer_skip_odd_rows(struct printer *printer);
+int printer_skip_odd_rows(struct printer *printer);
+/* Calls job->refuse, if there is one, with a problem of a row of that group. */
+int printer_refuse_row(const struct printer *printer, uint32_t row,
+                       const char *format, ...) PRINTF_LIKE(3, 4);
 /*
  * Counts the selected rows of that group. In a text table, calls `take` for
  * each with the cells of the columns that are still marked in `is_chosen`;

@@ -377,6 +377,26 @@ static inline uint8_t get_row_time(const struct printer *printer,
     return rows->states[row];
 }
 
+/* A null timestamp is in no range, but any other row might be in it. */
+static int omit_timeless_row(struct printer *printer, uint32_t row,
+                             uint8_t state) {
+    struct qres_counts *counts = printer->counts;
+
+    counts->timeless_rows += state == TIME_MISSING;
+    counts->unread_rows += state == TIME_OTHER;
+    counts->odd_rows += state == TIME_ODD;
+    if (state == TIME_ODD && printer->job->refuse != NULL) {
+        return printer_skip_odd_rows(printer); /* refuses it, with its text */
+    }
+    return state != TIME_OTHER
+               ? QRES_OK
+               : printer_refuse_row(printer, row,
+                                    "has an invalid timestamp in column "
+                                    "\"%.40s\", expected %.40s; correct it, "
+                                    "or check --time-format",
+                                    counts->time_name, counts->time_format);
+}
+
 int selection_rows_by_time(struct printer *printer) {
     struct qres_counts *counts = printer->counts;
 
@@ -390,9 +410,7 @@ int selection_rows_by_time(struct printer *printer) {
         }
         state = get_row_time(printer, 0, row, &time);
         if (state != TIME_KNOWN) {
-            counts->timeless_rows += state == TIME_MISSING;
-            counts->unread_rows += state == TIME_OTHER;
-            counts->odd_rows += state == TIME_ODD;
+            RETURN_IF_ERROR(omit_timeless_row(printer, row, state));
         }
         printer->mask[row] =
             state == TIME_KNOWN &&

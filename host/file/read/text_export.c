@@ -264,13 +264,20 @@ static int export_text_groups(struct text_export *export,
 
     RETURN_IF_ERROR(text_export_open(export, printer, true));
     for (bool more = true; more;) {
+        int result;
+
         if (job->in->can_seek) {
             RETURN_IF_ERROR(progress_tell(&job->progress, printer->next_place,
                                           printer->index.places.count,
                                           printer->fault));
         }
-        RETURN_IF_ERROR(printer_next(printer, &more, printer->fault));
-        RETURN_IF_ERROR(text_export_group(export));
+        result = printer_next(printer, &more, printer->fault);
+        result = result == QRES_OK ? text_export_group(export) : result;
+        if (printer->fault->result != QRES_OK && job->skip_damage != NULL) {
+            result = job->skip_damage(job->file, printer->fault);
+            more = more && job->in->can_seek; /* a pipe has no index */
+        }
+        RETURN_IF_ERROR(result);
     }
     return rewritten_finish(&printer->spelled, job->out, printer->fault);
 }

@@ -202,7 +202,7 @@ static void add_rows(struct check *check, const struct qres_index_group *place,
             (void)snprintf(
                 fault->reason + size, sizeof fault->reason - size,
                 "; rows %" PRIu64 ":%" PRIu64
-                " cannot be read; select the others with `qres cat --rows`",
+                " cannot be read; read the others with `qres cat --partial`",
                 first, first + place->row_count);
         }
     }

@@ -91,7 +91,6 @@ struct planner_table {
     double *clock_s;        /* the values of a clock column, or NULL */
     int64_t period_ns;      /* the usual interval; 0: unknown */
     size_t irregular_count; /* intervals that are half a period off, or more */
-    size_t timeless_rows;   /* omitted */
     struct qres_buffer skipped; /* titles of columns without numbers: "a, b" */
 };
 

@@ -173,7 +173,6 @@ static int keep_timed_rows(struct planner_table *table,
             table->times_ns[kept++] = row_stamp_ns(&order->stamps[row]);
         }
     }
-    table->timeless_rows = table->row_count - kept;
     table->row_count = kept;
     find_period(table);
     return QRES_OK;
@@ -202,6 +201,7 @@ static int read_table(struct planner_table *table,
         return QRES_OK;
     }
     RETURN_IF_ERROR(number_table_times(&table->data, order, fault));
+    RETURN_IF_ERROR(number_table_check_times(&table->data, order, fault));
     return keep_timed_rows(table, order);
 }
 

@@ -243,6 +243,7 @@ bool archive_last_time(const char *path, struct qres_buffer *cell) {
 
     cell->size = 0;
     if (rows != 0) {
+        file->omits_rows = true;
         last.first_row = rows - 1;
         result = qres_file_export(file, &last, QRES_CSV, take_some, cell, NULL);
     }

@@ -11,8 +11,8 @@
 #include "typed_table.h"
 
 #define DAMAGED_INDEX                                                          \
-    "its series index is missing or damaged; `qres cat` recovers the intact "  \
-    "rows"
+    "its series index is missing or damaged; `qres cat --partial` recovers "   \
+    "the intact rows"
 
 #define SEGMENT_CACHE_SIZE_MAX    ((size_t)8 << 20)
 #define CACHED_SUMMARY_SIZE_MAX   65536
