@@ -8,7 +8,7 @@ import numpy as np
 from ._native import ffi, lib
 from .casting import cast_times
 from .columns import Column
-from .errors import UsageError
+from .errors import DataError, UsageError
 
 if TYPE_CHECKING:
     from .table_files import File
@@ -98,7 +98,11 @@ def read_timestamps(file: "File") -> np.ndarray:
     from .table_files import Choice, File
 
     handle, details = file.file, ffi.new("const struct qres_details **")
-    file.calls.run(lib.qres_file_details, handle, details)
+    try:
+        file.calls.run(lib.qres_file_details, handle, details)
+    except DataError:
+        if not details[0]:  # otherwise, reading the rows decides about the damage
+            raise
     if not details[0].time_count:
         raise UsageError(f"{file.path}: no timestamp column was found; name it with "
                          "the argument time")

@@ -81,13 +81,13 @@ static int omit_malformed_row(struct printer *printer, uint32_t row,
     int size = (int)utf8_prefix_size(text.text, text.size, QUOTED_LINE_MAX);
 
     printer->counts->odd_rows++;
-    if (printer->source.rewrite != NULL || cells == dialect->columns) {
-        return printer_refuse_row(printer, row,
-                                  "is malformed, and cannot be split into the "
-                                  "table's columns: '%.*s'; correct it",
-                                  size, text.text);
+    if (printer->source.rewrite != NULL) { /* not stored as in the original */
+        return printer_refuse_row(printer, row, "is malformed, and does not match the "
+                                  "table's columns; correct it");
     }
-    return printer_refuse_row(
+    return cells == dialect->columns ? printer_refuse_row(printer, row,
+        "is malformed, with an open quote or over 1 MiB: '%.*s'; correct it", size, text.text) :
+    printer_refuse_row(
         printer, row,
         "is malformed, with %zu cell%s instead of %u: '%.*s'; correct it",
         cells, cells == 1 ? "" : "s", (unsigned)dialect->columns, size,
