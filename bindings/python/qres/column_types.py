@@ -101,7 +101,7 @@ def read_timestamps(file: "File") -> np.ndarray:
     try:
         file.calls.run(lib.qres_file_details, handle, details)
     except DataError:
-        if not details[0]:  # otherwise, reading the rows decides about the damage
+        if not (details[0] and details[0].time_count):  # of the intact rows
             raise
     if not details[0].time_count:
         raise UsageError(f"{file.path}: no timestamp column was found; name it with "

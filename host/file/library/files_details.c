@@ -529,9 +529,11 @@ static void read_details(const struct qres_file *file,
     if (NATIVE_ONLY(walk.types != NULL)) {
         column_types_apply(walk.types, &walk.meanings);
     }
-    if (result == QRES_OK && walk.in.can_seek &&
-        stored_kind_of(walk.kind)->is_table) {
-        (void)find_times(&walk, file, fault);
+    if ((result == QRES_OK ||
+         (result == QRES_E_END && file->options.partial != 0)) &&
+        walk.in.can_seek && stored_kind_of(walk.kind)->is_table) {
+        (void)find_times(&walk, file,
+                         result == QRES_OK ? fault : &(struct fault){0});
     }
     if (own->stored.count != 0) {
         /* Also of a damaged file. */
