@@ -12,19 +12,25 @@
 #include "table_union.h"
 #include "watch_tables.h"
 
-void say_copies(const struct options *options) {
-    const struct dataset_listing listing = {.paths = options->operands,
-                                            .count = options->operand_count,
-                                            .origin = DATASET_LIST};
-    bool *is_read = calloc(listing.count + 1, sizeof *is_read);
-    struct dataset_omissions omissions;
+int refuse_copies(const struct options *options) {
+    const struct qres_options how = {.prior = options->prior, .partial = 1};
+    const char **paths = calloc(options->operand_count + 1, sizeof *paths);
+    struct qres_dataset *listing = NULL;
+    int result = QRES_OK;
 
-    if (!options->quiet && is_read != NULL &&
-        dataset_select(&listing, is_read, &omissions) == QRES_OK &&
-        omissions.copies[0] != '\0') {
-        say("warning: %s", omissions.copies);
+    if (paths != NULL && options->operand_count > 1) {
+        memcpy((void *)paths, options->operands,
+               options->operand_count * sizeof *paths);
+        (void)dataset_open_listing(&listing, paths, &how, NULL);
     }
-    free(is_read);
+    if (listing != NULL && listing->copies.count != 0) {
+        say("%s: another input has the same rows; list one copy of each table",
+            listing->copies.items[0]);
+        result = QRES_E_DATA;
+    }
+    qres_dataset_close(listing);
+    free((void *)paths);
+    return result;
 }
 
 static void say_conflict(struct column_conflict conflict, const char *fate) {

@@ -11,8 +11,8 @@
 struct qres_union;
 struct watch_tables;
 
-/* Warns if the operands include two copies of a table: a.csv and a.qres. */
-void say_copies(const struct options *options);
+/* QRES_E_DATA, with a message, if the operands have a.csv and its a.qres. */
+int refuse_copies(const struct options *options);
 /* Warns of columns whose type or case differs between the files. */
 void say_differences(struct watch_tables *all);
 /* Warns of joined columns whose names differ only in case. */

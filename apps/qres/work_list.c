@@ -16,6 +16,8 @@
 #include "file_wal.h"
 #include "lake_log.h"
 #include "output_name.h"
+#include "qres-scan.h"
+#include "state_file.h"
 #include "thread_option.h"
 #include "thread_pool.h"
 #include "visible.h"
@@ -36,7 +38,6 @@ struct work_list {
     enum command_id command;
     ARRAY(struct work_item) items;
     struct string_array directories; /* of the current operand, root first */
-    struct string_array logs;        /* of its Delta Lake and Iceberg tables */
     size_t skipped;
     size_t failed;
     enum exit_code worst;
@@ -91,22 +92,12 @@ static int add_work_item(struct work_list *list, const char *path) {
     return QRES_OK;
 }
 
-/* Also notes the logs in a directory that is to be compressed. */
-static int classify_work_entry(struct work_list *list, const char *path,
-                               bool is_directory, enum dataset_entry *entry) {
-    char *own = is_directory ? path_join(path, "") : strdup(path);
-    int result = own != NULL ? QRES_OK : QRES_E_MEMORY;
+static void refuse_work_path(struct work_list *list, const char *path,
+                             const char *reason) {
+    struct fault fault = {0};
 
-    if (own != NULL) {
-        *entry = dataset_classify(platform_use_slashes(own),
-                                  (size_t)(platform_base_name(path) - path));
-        if (list->command == COMMAND_COMPRESS &&
-            lake_list_logs(own, &list->logs) == QRES_E_MEMORY) {
-            result = QRES_E_MEMORY;
-        }
-    }
-    free(own);
-    return result;
+    (void)fault_set(&fault, QRES_E_DATA, "%s", reason);
+    note_work_result(list, fault_say(&fault, path));
 }
 
 static const char *reason_to_skip(const char *name, enum platform_kind kind,
@@ -130,11 +121,51 @@ static void fail_listing(struct work_list *list, const char *path) {
     note_work_result(list, fault_say(&fault, path));
 }
 
+static bool is_within(const char *path, const char *directory) {
+    char *own = platform_real_path(path);
+    char *root = directory != NULL ? platform_real_path(directory) : NULL;
+    bool is_found =
+        own != NULL && root != NULL && strncmp(own, root, strlen(root)) == 0 &&
+        (own[strlen(root)] == '\0' || platform_is_separator(own[strlen(root)]));
+
+    free(own);
+    free(root);
+    return is_found;
+}
+
+/* Whether a skipped entry is a table that is not otherwise processed. */
+static bool loses_table(const struct work_list *list, const char *path,
+                        enum platform_kind kind, enum dataset_entry entry) {
+    bool is_stored = path_has_extension(path, ".qres");
+    int stem_size = (int)strlen(path) - (int)strlen(".qres");
+    struct platform_status target;
+
+    if (entry > DATASET_SKIPPED || platform_stat(path, &target) != 0 ||
+        is_within(path, list->options->output) ||
+        (kind == PLATFORM_LINK &&
+         is_within(path, list->directories.items[0]))) {
+        return false;
+    }
+    if (target.kind != PLATFORM_REGULAR) {
+        return target.kind == PLATFORM_DIRECTORY &&
+               !is_within(list->directories.items[0], path);
+    }
+    if (list->command != COMMAND_COMPRESS) {
+        return is_stored;
+    }
+    if (is_stored) {
+        return list->options->output != NULL &&
+               !platform_exists(STATE_PATH("%.*s", stem_size, path)) &&
+               !platform_exists(STATE_PATH("%.*s.csv", stem_size, path));
+    }
+    return dataset_holds_rows(&(struct qres_input){.path = path}, NULL);
+}
+
 static int visit_work_entry(struct work_list *list, char *path) {
     bool wants_qres = list->command != COMMAND_COMPRESS;
     size_t table_size = recorded_name_size(path);
     struct platform_status status;
-    enum dataset_entry entry = DATASET_TABLE;
+    enum dataset_entry entry;
     const char *reason;
 
     if (path[table_size] != '\0') {
@@ -148,18 +179,18 @@ static int visit_work_entry(struct work_list *list, char *path) {
         fail_listing(list, path);
         return QRES_OK;
     }
-    RETURN_IF_ERROR(classify_work_entry(
-        list, path, status.kind == PLATFORM_DIRECTORY, &entry));
+    entry = dataset_classify(
+        STATE_PATH("%s%s", platform_use_slashes(path),
+                   status.kind == PLATFORM_DIRECTORY ? "/" : ""),
+        (size_t)(platform_base_name(path) - path));
     /* Earlier releases compressed the files of directories like _temporary. */
     if (entry == DATASET_BOOKKEEPING &&
         (!wants_qres || platform_base_name(path)[0] == '.')) {
         return QRES_OK;
     }
-    if (!wants_qres && status.kind == PLATFORM_DIRECTORY &&
-        entry == DATASET_SKIPPED && dataset_may_hold_rows(path)) {
-        say("%s: warning: its files are compressed, but skipped when the "
-            "directory above is read as a table; remove the leading underscore",
-            path);
+    if (!wants_qres && (reason = lake_check_file(path)) != NULL) {
+        refuse_work_path(list, path, reason);
+        return QRES_OK;
     }
     if (status.kind == PLATFORM_REGULAR &&
         path_has_extension(path, ".qres") != wants_qres) {
@@ -176,6 +207,14 @@ static int visit_work_entry(struct work_list *list, char *path) {
                    ? string_array_add(&list->directories, path)
                    : add_work_item(list, path);
     }
+    if (loses_table(list, path, status.kind, entry)) {
+        refuse_work_path(
+            list, path,
+            STATE_PATH(
+                "holds rows, but is %s; process it separately, or move it",
+                reason));
+        return QRES_OK;
+    }
     list->skipped++;
     if (!list->options->quiet) {
         say("%s: skipped: %s", path, reason);
@@ -184,16 +223,23 @@ static int visit_work_entry(struct work_list *list, char *path) {
 }
 
 static int visit_work_directory(struct work_list *list, const char *directory) {
+    const char *lake = list->command == COMMAND_COMPRESS
+                           ? lake_check_directory(STATE_PATH("%s/", directory))
+                           : NULL;
     struct dir_list entries;
     const char *name;
     int result = QRES_OK;
 
+    if (lake != NULL) {
+        refuse_work_path(list, directory, lake);
+        return QRES_OK;
+    }
     if (!dir_list_open(&entries, directory)) {
         fail_listing(list, directory);
         return QRES_OK;
     }
     if (platform_exists(STATE_PATH("%s/" JOURNAL_NAME, directory))) {
-        say("%s: warning: " JOURNAL_WARNING, directory);
+        refuse_work_path(list, directory, JOURNAL_REFUSAL);
     }
     while (result == QRES_OK && (name = dir_list_next(&entries)) != NULL) {
         char *path = join_work_path(directory, name);
@@ -205,69 +251,13 @@ static int visit_work_directory(struct work_list *list, const char *directory) {
     return result;
 }
 
-/* Drops the items from `first` on below `root`, and keeps `paths` in step. */
-static void drop_work_items(struct work_list *list, size_t first,
-                            const char **paths, const char *root) {
-    size_t kept = first;
-
-    for (size_t i = first; i < list->items.count; i++) {
-        struct work_item *item = &list->items.items[i];
-
-        if (strncmp(item->path, root, strlen(root)) == 0) {
-            free(item->path);
-            free(item->mirror);
-        } else {
-            paths[kept - first] = item->path;
-            list->items.items[kept++] = *item;
-        }
-    }
-    list->items.count = kept;
-}
-
-/* The items from `first` on may belong to Delta Lake or Iceberg tables. */
-static int check_work_lakes(struct work_list *list, size_t first) {
-    size_t count = list->items.count - first;
-    const char **paths = calloc(count + 1, sizeof *paths);
-    struct qres_input *logs = calloc(list->logs.count + 1, sizeof *logs);
-    struct lake_listing listing = {logs, list->logs.count, paths, count, 0};
-    struct lake_verdict verdict;
-    int result = paths != NULL && logs != NULL ? 1 : QRES_E_MEMORY;
-
-    for (size_t i = 0; result == 1 && i < count; i++) {
-        paths[i] = platform_use_slashes(list->items.items[first + i].path);
-    }
-    for (size_t i = 0; result == 1 && i < list->logs.count; i++) {
-        logs[i].path = list->logs.items[i];
-    }
-    while (result == 1 && (result = lake_check_next(&listing, &verdict)) == 1) {
-        struct fault fault = {0};
-
-        if (!verdict.is_refused) {
-            say("%s: warning: %s", verdict.root, verdict.text);
-            continue;
-        }
-        (void)fault_set(&fault, QRES_E_DATA, "%s", verdict.text);
-        note_work_result(list, fault_say(&fault, verdict.root));
-        drop_work_items(list, first, paths, verdict.root);
-        listing.path_count = list->items.count - first;
-    }
-    free((void *)paths);
-    free(logs);
-    return result;
-}
-
 static int add_work_directory(struct work_list *list, const char *path) {
-    size_t first = list->items.count;
     int result = string_array_add(&list->directories, path);
 
     for (size_t i = 0; result == QRES_OK && i < list->directories.count; i++) {
         result = visit_work_directory(list, list->directories.items[i]);
     }
-    if (result == QRES_OK && list->logs.count != 0) {
-        result = check_work_lakes(list, first);
-    }
     string_array_free(&list->directories);
-    string_array_free(&list->logs);
     return result;
 }
 
@@ -553,9 +543,6 @@ enum exit_code work_list_run(const struct options *options,
     }
     if (options->recursive && !options->quiet) {
         print_work_summary(&list);
-    } else if (list.skipped != 0 && options->output != NULL) {
-        say("%s: warning: skipped %zu of the inputs; omit -q to list them",
-            options->output, list.skipped);
     }
     ARRAY_FREE(&list.items);
     return list.worst;

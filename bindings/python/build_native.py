@@ -73,23 +73,16 @@ enum dataset_entry {
     DATASET_TABLE, DATASET_SKIPPED, DATASET_HIDDEN, DATASET_OTHER, DATASET_BOOKKEEPING
 };
 enum dataset_entry dataset_classify(const char *path, size_t root_size);
-_Bool dataset_may_hold_rows(const char *path);
+_Bool dataset_holds_rows(const struct qres_input *, const struct qres_dataset *);
 _Bool dataset_may_be_side_file(const char *path);
-struct lake_listing {
-    struct qres_input *logs;
-    size_t log_count;
-    const char *const *paths;
-    size_t path_count;
-    ...;
-};
-struct lake_verdict { char root[...]; _Bool is_refused; char text[...]; };
-_Bool lake_is_log(const char *path);
-int lake_check_next(struct lake_listing *, struct lake_verdict *);
+const char *lake_check_name(const char *path);
+const char *lake_check_file(const char *path);
 _Bool dataset_is_single(const char *path);
 int dataset_open_listing(struct qres_dataset **, const char *const *paths,
                          const struct qres_options *, struct qres_error *);
 const char *dataset_listed_path(const struct qres_dataset *, size_t index);
 const struct string_array *dataset_copies(const struct qres_dataset *);
+void dataset_ignore_refusals(struct qres_dataset *);
 struct dataset_preset {
     const struct qres_field *fields;
     const struct qres_logical *types;
@@ -98,6 +91,7 @@ struct dataset_preset {
     const char *root;
     const char *directory;
     const struct dataset_member *members;
+    const char *const *refusals;
     ...;
 };
 struct dataset_preset dataset_preset_of(const struct qres_dataset *);
@@ -281,6 +275,11 @@ static _Bool files_is_typed(const struct qres_file *file) {
 static const char *dataset_listed_path(const struct qres_dataset *dataset,
                                        size_t index) {
     return index < dataset->files.count ? dataset->files.items[index].path : NULL;
+}
+
+/* For a caller that takes only the types, and reads each file by itself. */
+static void dataset_ignore_refusals(struct qres_dataset *dataset) {
+    dataset->refusals.count = 0;
 }
 
 static const struct string_array *dataset_copies(const struct qres_dataset *dataset) {

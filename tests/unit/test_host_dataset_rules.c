@@ -160,6 +160,7 @@ static const struct rule_case {
     const char *table;
     const char *notice;
     struct qres_dataset_plan plan;
+    const char *refusal; /* `table` is then the partial result; or NULL */
 } rule_cases[] = {
     {"subdirectories and text tables",
      {"d/b/c/x.qres", TWO, "d/A.CSV", ONE, "d/e.jsonl", "{\"v\":3}\n"},
@@ -174,7 +175,34 @@ static const struct rule_case {
      {"d/a.qres", ONE, "d/s/b.dat", TWO},
      {"d"},
      .table = "v:int64|1",
-     "skipped b.dat"},
+     .refusal = "b.dat: holds rows"},
+    {"files without rows of the table",
+     {"d/a.qres", ONE, "d/notes.txt", "Moved.\nTested.\n", "d/b.dat", "w\n2\n",
+      "d/c.csv", "", "d/_old/d.csv", "w\n2\n"},
+     {"d"},
+     .table = "v:int64|1"},
+    {"text that continues its copy",
+     {"a.qres", ONE, "a.csv", ONE "2\n"},
+     {"."},
+     .table = "v:int64|1|2"},
+    {"text that differs from its copy",
+     {"a.qres", ONE, "a.csv", TWO "3\n"},
+     {"."},
+     .table = "v:int64|1",
+     .refusal = "a.csv: differs from a.qres"},
+    {"an unfinished merge",
+     {"d/a.qres", ONE, "d/.qres-undo/journal", ""},
+     {"d"},
+     .table = "v:int64|1",
+     .refusal = "a merge is running"},
+    {"a Delta Lake table",
+     {"d/a.qres", ONE, "d/t/_delta_log/0.json", ""},
+     {"d"},
+     .refusal = "deltalake"},
+    {"a partition of an Iceberg table",
+     {"data/k=1/a.parquet", ONE, "metadata/v1.metadata.json", ""},
+     {"data/k=1"},
+     .refusal = "pyiceberg"},
     {"links to directories",
      {"d/real/a.qres", ONE, "d/latest", ">real", "d/real/up", ">../..", "d/z",
       ">../disk", "disk/b.qres", TWO, "disk/loop", ">.", "c.qres", THREE},
@@ -187,33 +215,33 @@ static const struct rule_case {
       "s/own/series/1.qres", TWO},
      {"**/*.qres"},
      .table = "v:int64|1|2",
-     "series/: skipped"},
+     .refusal = "--partial"},
     {"a copy within a stream",
      {"archive/a/2025-06-01.qres", ONE, "archive/a/old/2025-06-01.qres", ONE,
       "archive/2025/06/2025-06-02.qres", TWO},
      {"archive"},
      .table = "v:int64|2|1",
-     "archive/a/old/: skipped"},
+     .refusal = "archive/a/old/: a recorder ignores"},
     {"series below a root",
      {"archive/a/1.qres", ONE, "archive/b/series/" SEGMENT, TWO},
      {"archive"},
      .table = "v:int64|1",
-     "archive/b/series/: skipped"},
+     .refusal = "archive/b/series/: the rows with tags"},
     {"a stream with daily files and series",
      {"archive/a/2025-06-01.qres", ONE, "archive/a/series/" SEGMENT, TWO},
      {"archive/a"},
      .table = "v:int64|1",
-     "archive/a: skipped the rows with tags"},
+     .refusal = "`qres query`"},
     {"a stream whose rows with tags are still in the log",
      {"archive/a/2025-06-01.qres", ONE, "archive/a/series/record.lock", ""},
      {"archive/a"},
      .table = "v:int64|1",
-     "archive/a: skipped the rows with tags"},
+     .refusal = "`qres query`"},
     {"segments that a pattern matches",
      {"archive/a/series/" SEGMENT, TWO},
      {"archive/*/series/*.qres"},
      .table = "v:int64|2",
-     "can contain deleted and replaced rows"},
+     .refusal = "can contain deleted and replaced rows"},
     {"two recursive wildcards",
      {"a/raw/raw/1.qres", ONE, "raw/2.qres", TWO, "b/3.qres", THREE},
      {"**/raw/**/*.qres"},
@@ -269,8 +297,7 @@ static const struct rule_case {
     {"names in two cases",
      {"a.qres", ONE, "b.qres", "V\n2\n"},
      {"."},
-     .table = "v:int64|1|2",
-     "\"V\" differs only in case from \"v\""},
+     .table = "v:int64|1|2"},
     {"both cases in a later file",
      {"a.qres", ONE, "b.qres", "V\n2\n", "c.qres", "V,v\n3,4\n"},
      {"."},
@@ -297,29 +324,31 @@ static const struct rule_case {
      {"*"},
      .table = "t:timestamp[ns] "
               "v:int64|2025-06-02T00:00:00,3|2025-06-01T00:00:00,1|2025-06-"
-              "02T00:00:00,2",
-     "1.csv: every row is also in june.qres, so it is skipped (2 such"},
+              "02T00:00:00,2"},
     {"equal rows at two sites",
      {"s1/a.csv", TWO_DAYS, "s2/a.qres", TWO_DAYS},
      {"."},
-     .table = "t:timestamp[ns] v:int64" TWO_ROWS TWO_ROWS,
-     "may be returned twice"},
+     .table = "t:timestamp[ns] v:int64" TWO_ROWS,
+     .refusal = "first rows too"},
     {"two sensors with constant readings",
      {"a.csv", DRY_DAYS, "b.qres", DRY_DAYS},
      {"."},
-     .table = "t:timestamp[ns] v:int64" DRY_ROWS DRY_ROWS,
-     "may be returned twice"},
+     .table = "t:timestamp[ns] v:int64" DRY_ROWS,
+     .refusal = "first rows too"},
+    {"constant readings at two sites",
+     {"s1/a.csv", DRY_DAYS, "s2/a.qres", DRY_DAYS},
+     {"."},
+     .table = "t:timestamp[ns] v:int64" DRY_ROWS DRY_ROWS},
     {"two equal texts and one copy",
      {"raw/a.csv", TWO_DAYS, "raw/b.csv", TWO_DAYS, "c.qres", TWO_DAYS},
      {"."},
-     .table = "t:timestamp[ns] v:int64" TWO_ROWS TWO_ROWS,
-     "a.csv: every row is also in"},
+     .table = "t:timestamp[ns] v:int64" TWO_ROWS,
+     .refusal = "b.csv: ./c.qres seems"},
     {"text that was sorted",
      {"a.qres", TWO_DAYS, "b.csv", "t,v\n" JUNE_2 ",2\n" JUNE_1 ",1\n"},
      {"."},
-     .table = "t:timestamp[ns] v:int64" TWO_ROWS
-              "|2025-06-02T00:00:00,2|2025-06-01T00:00:00,1",
-     "may be returned twice"},
+     .table = "t:timestamp[ns] v:int64" TWO_ROWS,
+     .refusal = "first rows too"},
     {"equal rows in two partitions",
      {"k=1/a.csv", "t,v\n" JUNE_1 ",1\n", "k=2/a.qres", "t,v\n" JUNE_1 ",1\n"},
      {"."},
@@ -350,6 +379,7 @@ static void files_form_the_table(void **state) {
     const struct rule_case *own = *state;
     struct qres_dataset_plan plan = own->plan;
     struct qres_input inputs[3] = {{0}};
+    struct qres_options options = listening;
     struct qres_dataset *dataset;
     char whole[TEXT_SIZE] = "";
     char parts[TEXT_SIZE] = "";
@@ -362,8 +392,22 @@ static void files_form_the_table(void **state) {
          plan.input_count++) {
         inputs[plan.input_count].path = own->inputs[plan.input_count];
     }
-    must(qres_dataset_open_plan(&dataset, &plan, &listening, &error));
-    expect_notice(own->notice);
+    if (own->refusal != NULL) {
+        assert_int_equal(
+            qres_dataset_open_plan(&dataset, &plan, &options, &error),
+            QRES_E_DATA);
+        assert_non_null(strstr(error.text, own->refusal));
+        options.partial = 1;
+    }
+    if (own->table == NULL) {
+        assert_int_equal(
+            qres_dataset_open_plan(&dataset, &plan, &options, &error),
+            QRES_E_DATA);
+        leave_scratch();
+        return;
+    }
+    must(qres_dataset_open_plan(&dataset, &plan, &options, &error));
+    expect_notice(own->refusal != NULL ? "partial" : own->notice);
     print_schema(&dataset->info, whole);
     print_rows_of(dataset, NULL, whole);
     assert_string_equal(whole, own->table);
@@ -570,7 +614,8 @@ static void keys_and_row_ranges_prune_files(void **state) {
     leave_scratch();
 }
 
-static void a_text_that_grew_is_read_with_a_notice(void **state) {
+static void a_text_that_grew_under_another_name_is_refused(void **state) {
+    const char *const paths[] = {".", NULL};
     char text[TEXT_SIZE] = "t,v\n";
     struct qres_dataset *dataset;
 
@@ -585,10 +630,9 @@ static void a_text_that_grew_is_read_with_a_notice(void **state) {
             save(i == 38 ? "june.qres" : "today.csv", text);
         }
     }
-    dataset = open_path(".", 0);
-    assert_int_equal(dataset->info.row_count, 79);
-    expect_notice("today.csv: its start is also in ./june.qres");
-    qres_dataset_close(dataset);
+    assert_int_equal(qres_dataset_open(&dataset, paths, NULL, &error),
+                     QRES_E_DATA);
+    assert_non_null(strstr(error.text, "today.csv: ./june.qres seems"));
     leave_scratch();
 }
 
@@ -615,11 +659,12 @@ static void the_caller_lists_and_reads_files(void **state) {
         REMOTE("k=x/a.csv", texts[0]),
         REMOTE(".old/a.csv", NULL),
         REMOTE("_temporary/a.csv", NULL),
-        REMOTE("series/" SEGMENT, NULL),
+        REMOTE("series/sequence-0", NULL),
         REMOTE("README.md", NULL),
         REMOTE("archive/a/0ld/2025-06-01.qres", NULL),
         REMOTE("archive/a/2025-06-01.qres-tail", NULL),
         {.path = "memory", .bytes = THREE, .size = strlen(THREE)}};
+    const struct qres_input segment = REMOTE("series/" SEGMENT, NULL);
     struct qres_dataset_plan plan = {.inputs = inputs, .input_count = 9};
     struct qres_dataset *dataset;
 
@@ -627,10 +672,10 @@ static void the_caller_lists_and_reads_files(void **state) {
     must(qres_dataset_open_plan(&dataset, &plan, NULL, &error));
     expect_rows(dataset, NULL, "|1,x|2,y|3,-");
     qres_dataset_close(dataset);
-    plan = (struct qres_dataset_plan){.inputs = inputs + 4, .input_count = 1};
+    plan = (struct qres_dataset_plan){.inputs = &segment, .input_count = 1};
     assert_int_equal(qres_dataset_open_plan(&dataset, &plan, NULL, &error),
-                     QRES_E_FOUND);
-    assert_non_null(strstr(error.text, "only a recorder's series"));
+                     QRES_E_DATA);
+    assert_non_null(strstr(error.text, "`qres query`"));
 }
 
 static int refuse_b(void *context, const char *name) {
@@ -688,7 +733,7 @@ int main(void) {
     ROWS_TEST(&rows, a_shared_header_changes_no_value);
     ROWS_TEST(&rows, typed_nulls_decide_no_type);
     ROWS_TEST(&rows, keys_and_row_ranges_prune_files);
-    ROWS_TEST(&rows, a_text_that_grew_is_read_with_a_notice);
+    ROWS_TEST(&rows, a_text_that_grew_under_another_name_is_refused);
     ROWS_TEST(&rows, the_caller_lists_and_reads_files);
     ROWS_TEST(&rows, faults_of_plans_and_files);
     return rows_run("host_dataset_rules", &rows);

@@ -263,6 +263,9 @@ enum exit_code run_anomalies(const struct options *options) {
                          "invalid --sensitivity value '%s': expected %s",
                          options->sensitivity, ANOMALY_SENSITIVITY_RANGE);
     }
+    if (refuse_copies(options) != QRES_OK) {
+        return EXIT_CODE_DATA;
+    }
     reading.notice = options->quiet ? NULL : say_any_notice;
     names = options->columns != NULL ? split_names(options->columns) : NULL;
     request.columns = names;
@@ -274,7 +277,6 @@ enum exit_code run_anomalies(const struct options *options) {
         say("%s", error.text);
         return fault_exit_code(result);
     }
-    say_copies(options);
     say_differences(&scan->tables);
     code = report_scan(scan, options);
     anomaly_scan_close(scan);

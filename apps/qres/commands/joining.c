@@ -206,6 +206,9 @@ static enum exit_code settle(struct joined *joined,
     if (result != QRES_OK) {
         return fault_say(&fault, options->output);
     }
+    if (refuse_copies(options) != QRES_OK) {
+        return EXIT_CODE_DATA;
+    }
     if (joined->early != NULL && !options->quiet) {
         say("warning: %s starts at an earlier time than the preceding input "
             "%s; rows are kept in the order given, so reorder the inputs if "
@@ -216,7 +219,6 @@ static enum exit_code settle(struct joined *joined,
     if (!options->quiet) {
         tell_titles(joined);
         tell_conversions(joined);
-        say_copies(options);
         say_split_columns(&joined->table);
     }
     return EXIT_CODE_DONE;

@@ -118,6 +118,9 @@ enum exit_code run_watch(const struct options *options) {
     if (code != EXIT_CODE_DONE) {
         return code;
     }
+    if (refuse_copies(options) != QRES_OK) {
+        return EXIT_CODE_DATA;
+    }
     reading.notice = options->quiet ? NULL : say_any_notice;
     result = watch_tables_read(&all, options->operands, options->operand_count,
                                &reading, options->sensor, &error);
@@ -137,7 +140,6 @@ enum exit_code run_watch(const struct options *options) {
     }
     if (result == QRES_OK && !options->quiet) {
         say_reading(&all);
-        say_copies(options);
         say_differences(&all);
     }
     watch_tables_free(&all);

@@ -152,7 +152,7 @@ def run(quiet: bool, source: str, target: str, **options: Any) -> int:
         size = f", {os.path.getsize(target)} bytes" if os.path.isfile(target) else ""
         say(f"{display_name(target)}: {done.rows} row{'s' * (done.rows != 1)}, "
             f"{done.columns} column{'s' * (done.columns != 1)}{size}")
-    return 0 if done.is_complete else EXIT_INCOMPLETE
+    return 0
 
 
 def run_import(source: str, **options: Any) -> int:

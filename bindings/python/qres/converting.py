@@ -36,18 +36,11 @@ from .errors import (
     file_errors,
     notify,
 )
-from .export_schema import family_of, report_strings, with_common_schema, with_strings
-from .listing import (
-    IS_WINDOWS,
-    Omissions,
-    PathLike,
-    is_absent,
-    list_copies,
-    scratch_directory,
-)
+from .export_schema import family_of, with_common_schema, with_strings
+from .listing import IS_WINDOWS, PathLike, is_absent, scratch_directory
 from .row_times import report_lost_offsets
 from .sources import display_name, is_url
-from .staging import Place, Stager, is_place
+from .staging import Stager, is_place
 from .streams import (
     MEMORY_MAX,
     Stream,
@@ -65,7 +58,7 @@ from .targets import (
     remote_errors,
     sync_path,
 )
-from .unpacking import COLUMNAR, PACKED, Unpacked, file_format, unpack
+from .unpacking import COLUMNAR, PACKED, Omissions, Unpacked, file_format, unpack
 from .xlsx_reading import read_xlsx
 from .xlsx_writing import write_xlsx
 
@@ -89,7 +82,7 @@ class Converted:
     Attributes:
         rows: The number of rows in the output.
         columns: The number of columns in the output, or in its widest file.
-        is_complete: False if a skipped entry of a directory or archive may hold rows.
+        is_complete: False if `partial` left out a table of a converted directory.
             A `Notice` gives the details.
     """
 
@@ -114,8 +107,6 @@ class Job:
     origin: str = ""  # the file whose permissions an unpacked input has
     common: Any = None  # the Arrow schema of all files of a directory
     date_order: int = 0  # of day and month in those files
-    omissions: Omissions = dataclasses.field(
-        default_factory=lambda: Omissions(lib.DATASET_OTHER))
 
 
 # ---- the input --------------------------------------------------------------
@@ -313,21 +304,20 @@ def open_dataset(job: Job, inputs: list[Input]) -> Dataset:
                          "files; omit it, or convert to a directory")
     options = {"threads": job.threads, "memory_max": MEMORY_MAX, **job.hints}
     try:
-        dataset = Dataset(Recipe(inputs, options))
+        return Dataset(Recipe(inputs, options))
     except (DataError, MissingFileError, UsageError):
-        staged = Stager(job.threads, job.columns, job.omissions).stage(inputs)
+        staged = Stager(job.threads, job.columns).stage(inputs)
         if staged == inputs:
             raise
-        return Dataset(Recipe(staged, options))
-    if is_place(inputs[0]):
-        Place(inputs).report_unread(
-            [*dataset.paths, *list_copies(dataset.dataset), job.target], job.omissions)
-    return dataset
+    return Dataset(Recipe(staged, options))
 
 
 def join_files(job: Job, inputs: list[Input], scratch: str) -> Converted:
     """Several files as one table."""
     require_libraries(job.name, {"pyarrow", *LIBRARIES.get(job.output_format, ())})
+    if job.output_format != "xlsx" and is_within(job.target, job.name):
+        raise UsageError(f"{job.target}: the output is inside the input, which would "
+                         "then have its rows twice; choose another directory")
     dataset = open_dataset(job, inputs)
     for path in dataset.paths:
         check_target(path, job.target, job.replace)
@@ -339,9 +329,6 @@ def join_files(job: Job, inputs: list[Input], scratch: str) -> Converted:
             job, target=staged, output_format="qres", level="quick"),
             dataset, job.columns)
         export_file(job, open_file(job, staged, {}), None)
-    if job.output_format != "xlsx" and is_within(job.target, job.name):
-        notify(f"{job.target}: readers of {job.name} may now find these rows twice; "
-               "move the file out of that directory")
     return done
 
 
@@ -367,8 +354,6 @@ def open_with_common_types(job: Job) -> File:
                 "number" if kind == lib.QRES_TEXT else "string") and (
                 file.may_have(field.name, "not null")):
             types[field.name] = "real" if family == "number" else "text"
-            if family == "string":
-                report_strings(job.name, field.name)
     if not types:
         return file
     declared = filter(None, (hints.get("column_types"), format_types(types)))
@@ -386,11 +371,10 @@ def own_columns(job: Job, file: File) -> Optional[Sequence[str]]:
 def run_job(job: Job, scratch: str) -> Converted:
     input_format = detect_format(job)
     if input_format in PACKED:
-        omissions = Omissions(lib.DATASET_HIDDEN)
+        omissions = Omissions()
         with contextlib.closing(unpack(job.name, job.path, False, omissions)) as tables:
             table = next(tables)
-            if table.is_alone:
-                job.omissions.has_rows |= omissions.has_rows
+            if table.is_alone and not omissions.tables:
                 return run_unpacked(job, table, job.name, scratch)
         return join_files(job, [Input(job.path)], scratch)
     check_hints(job, input_format)
@@ -440,7 +424,6 @@ def list_source(source: str, storage_options: StorageOptions) -> list[Input]:
         if "http" in remote.protocols and not source.endswith("/"):
             return []
         with remote_errors(remote.name, "read"):
-            remote.system.invalidate_cache()
             inputs = list_inputs(remote.path if "file" in remote.protocols else source,
                                  storage_options)
     else:
@@ -487,6 +470,8 @@ def convert_tree(job: Job, tree: Tree, storage_options: StorageOptions) -> Conve
             if not is_current:
                 raise
         results.append(done)
+        if done.rows:
+            outputs.filled.add(name)
 
     if EXTENSIONS[f".{tree.to}"] in COLUMNAR:
         require_libraries(tree.name, {"pyarrow"})
@@ -498,7 +483,8 @@ def convert_tree(job: Job, tree: Tree, storage_options: StorageOptions) -> Conve
             tree.check_earlier_types(outputs, job.common)
     tree.convert(outputs, convert_file)
     return Converted(sum(one.rows for one in results),
-                     max(one.columns for one in results))
+                     max((one.columns for one in results), default=0),
+                     not tree.omissions.tables)
 
 
 def convert_source(job: Job, to: Optional[str],
@@ -513,7 +499,8 @@ def convert_source(job: Job, to: Optional[str],
                          'directory; omit it, or end the name with "/"')
     if to or (inputs or job.name.lower().endswith(".zip")) and (
             not extension or extension not in EXTENSIONS and os.path.isdir(job.target)):
-        tree = Tree(inputs or list_inputs(job.name, storage_options), to, job.omissions)
+        tree = Tree(inputs or list_inputs(job.name, storage_options), to,
+                    "partial" in job.hints)
         return convert_tree(job, tree, storage_options)
     with job_output(job, job.target, storage_options) as own, (
             scratch_directory()) as tmp:
@@ -598,5 +585,4 @@ def convert(source: PathLike, target: PathLike, *,
               {hint: value for hint, value in hints.items() if value is not None},
               level, replace, threads)
     with file_errors(display_name(source)):
-        done = convert_source(job, to, storage_options)
-    return dataclasses.replace(done, is_complete=not job.omissions.has_rows)
+        return convert_source(job, to, storage_options)

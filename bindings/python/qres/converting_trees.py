@@ -12,6 +12,7 @@ from typing import Any, Optional
 from ._native import lib
 from .datasets import Dataset, Input, Recipe
 from .errors import (
+    DataError,
     FileTakenError,
     MissingFileError,
     Notice,
@@ -28,29 +29,30 @@ from .export_schema import (
     read_columns,
     stored_columns,
 )
-from .listing import Omissions, find_tables, is_table_name, join_names, with_slashes
+from .listing import find_tables, is_table_name, join_names, with_slashes
 from .sources import display_name, is_url
 from .staging import Place, Stager, is_foreign, is_place, local_copy, walk_directory
 from .streams import MEMORY_MAX
 from .table_files import File
 from .targets import OBJECT_STORES, RemoteFile, StorageOptions, remote_errors, sync_path
-from .unpacking import COLUMNAR_NAME, NATIVE_NAME, Unpacked, stem_of, unpack
+from .unpacking import COLUMNAR_NAME, NATIVE_NAME, Omissions, Unpacked, stem_of, unpack
 
 # As keeps_inner_name in apps/qres/commands/compress_command.c.
 RESTORED_NAME = re.compile(r"\.([a-z0-9]{3}|jsonl?|ndjson|data|nmea)$", re.IGNORECASE)
+EMPTY_SIZE_MAX = 256  # bytes of a file without columns, also if it is compressed
 
 
 class Tree:
     """The files of a directory, a pattern or one archive, and their output format."""
 
-    def __init__(self, inputs: list[Input], to: Optional[str],
-                 omissions: Omissions) -> None:
+    def __init__(self, inputs: list[Input], to: Optional[str], partial: bool) -> None:
         first = inputs[0]
         self.name = with_slashes(first.listed_in or first.path)
         place = Place(inputs) if is_place(first) else None
         self.root, files = ((place.root, place.tables) if place
                             else (self.name + "/", {self.name: first}))
-        self.files, self.omissions = list(files.values()), omissions
+        self.files, self.partial = list(files.values()), partial
+        self.omissions = Omissions(lib.DATASET_HIDDEN)
         copies: list[str] = []
         if place:
             place.check_lakes()
@@ -66,12 +68,13 @@ class Tree:
         elif first.data is None and is_place(first) and (
                 not files or any(map(NATIVE_NAME.search, files))):
             # The library omits copies, and includes write-ahead logs.
-            paths, copies = find_tables(first.path)
+            paths, copies = find_tables(first.path, partial)
             self.files = list(map(Input, paths))
         if place and self.to != "qres":
             self.files = without_side_files(inputs, self.files)
         if place:
-            place.report_unread([*copies, *(one.path for one in self.files)], omissions)
+            place.add_unread([*copies, *(one.path for one in self.files)],
+                             self.omissions)
         if not self.files:
             raise MissingFileError(f"{self.name}: no tables to convert; check the path")
 
@@ -106,6 +109,7 @@ class Tree:
                                    for one in caught):
                             self.date_orders = shared_date_orders(dataset)
                         self.surveyed = dataset.paths
+                        lib.dataset_ignore_refusals(dataset.handle)
                         return common_schema(dataset, [
                             name for name in map(dataset.listed_name,
                                                  columns or dataset.kinds)
@@ -151,6 +155,8 @@ class Tree:
                 notify(str(error))
 
         def convert_table(table: Unpacked, origin: str) -> None:
+            if self.to != "qres" and lacks_columns(table):
+                return
             output = directory.path_of(name := self.output_name(table))
             directory.current.add(name)
             if output.lower() in written and (output in outputs or os.path.exists(
@@ -172,6 +178,19 @@ class Tree:
             raise type(failures[0])(
                 f"{self.name}: {len(outputs)} file(s) converted and {len(failures)} "
                 f"failed, starting with {failures[0]}")
+        self.report_omissions()
+
+    def report_omissions(self) -> None:
+        if self.omissions.others:
+            notify(f"{self.name}: these entries hold no table: "
+                   + join_names(self.omissions.others))
+        if names := join_names(one.path[len(self.root):]
+                               for one in self.omissions.tables):
+            text = f"{self.name}: did not convert the rows of {names}"
+            if not self.partial:
+                raise DataError(f"{text}; convert them separately, move them, or "
+                                "accept the rest with partial=True")
+            notify(text)
 
 
 class Outputs:
@@ -180,6 +199,7 @@ class Outputs:
     Attributes:
         earlier: Those that existed before the conversion.
         current: Those that have a source in it.
+        filled: Those of the latter that have rows.
     """
 
     def __init__(self, target: str, to: str, storage_options: StorageOptions) -> None:
@@ -188,6 +208,7 @@ class Outputs:
         self.remote = RemoteFile(target, storage_options) if is_url(target) else None
         self.earlier: set[str] = set()
         self.current: set[str] = set()
+        self.filled: set[str] = set()
         # The directory may not exist, and credentials may permit only writing.
         with contextlib.suppress(OSError), remote_errors(self.name, "list"):
             self.earlier = {name for name in self.list_names() if is_table_name(name)
@@ -198,7 +219,6 @@ class Outputs:
             root = with_slashes(os.path.join(self.target, ""))
             return [path[len(root):] for path in walk_directory(root)]
         self.remote.check_writable()
-        self.remote.system.invalidate_cache()
         root = self.remote.path.rstrip("/") + "/"
         return [path[len(root):] for path in self.remote.system.find(root)]
 
@@ -217,10 +237,13 @@ class Outputs:
 
     def report(self) -> None:
         """Checks the directory as its readers will find it."""
-        if others := self.earlier - self.current:
-            notify(f"{self.name}: this conversion has no source for "
-                   f"{join_names(others)}; if it was renamed or deleted, remove the "
-                   "output, or its rows may be read twice")
+        new = {os.path.getsize(self.path_of(name)): name
+               for name in self.filled - self.earlier if self.remote is None}
+        for old in map(self.path_of, self.earlier - self.current if new else ()):
+            name = new.get(os.path.getsize(old))
+            if name and has_same_content(self.path_of(name), old):
+                raise FileTakenError(f"{old}: has the same rows as the new {name}; "
+                                     "if its source was renamed, remove it")
         files = self.read_columns(self.earlier | self.current)
         if difference := find_difference(files):
             may_help = self.to != "csv" and self.earlier & self.current
@@ -238,6 +261,14 @@ def reversible_stem(name: str) -> str:
             extension in (".csv", ".npy") and not RESTORED_NAME.search(stem)):
         return stem
     return name if RESTORED_NAME.search(name) else f"{name}."
+
+
+def lacks_columns(table: Unpacked) -> bool:
+    """Whether it is an empty export, which no columnar file could represent."""
+    with contextlib.suppress(QresError, OSError):
+        return (table.kind == "table" and os.path.getsize(table.path) <= EMPTY_SIZE_MAX
+                and not File(table.path, None, None, {}).look().kinds)
+    return False
 
 
 def without_side_files(inputs: list[Input], files: list[Input]) -> list[Input]:

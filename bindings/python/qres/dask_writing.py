@@ -72,7 +72,6 @@ class DirectoryWriter:
     def list_tables(self) -> list[str]:
         """The .qres files that readers would combine with the new ones."""
         system, root = self.locate()
-        system.invalidate_cache()
         with remote_errors(display_name(self.url), "list"):
             if system.isfile(root.rstrip("/")):
                 raise FileTakenError(f"{display_name(self.url)}: is a file; to_qres "
@@ -141,7 +140,6 @@ class DirectoryWriter:
 
     def discard(self) -> None:
         system, staging = self.locate(self.staging)
-        system.invalidate_cache()
         with contextlib.suppress(Exception):  # readers ignore what remains
             system.rm(staging, recursive=True)
 

@@ -49,6 +49,7 @@ class Recipe:
     root: Optional[bytes] = None
     directory: bytes = b""
     date_order: int = 0
+    refusals: Sequence[Optional[bytes]] = ()
 
 
 class FileColumn(NamedTuple):
@@ -145,13 +146,14 @@ class Dataset(Reader):
         members = ffi.new("struct dataset_member[]", [
             (ffi.NULL, count, *rest) for count, rest in zip(self.counts, self.headers)
         ]) if self.counts else ffi.NULL
-        lent.keep += [fields, members]
+        refusals = ffi.new("const char *[]", [*map(text, recipe.refusals)])
+        lent.keep += [fields, members, refusals]
         return ffi.new("struct dataset_preset *", {
             "fields": fields, "field_count": len(fields), "members": members,
             "types": lent.types([Column("", np.empty(0), logical=logical)
                                  for _, _, logical in self.schema]),
             "root": text(recipe.root), "directory": text(recipe.directory),
-            "date_order": recipe.date_order})
+            "date_order": recipe.date_order, "refusals": refusals})
 
     def open(self) -> Any:
         recipe, lent = self.recipe, Lent()
@@ -194,7 +196,10 @@ class Dataset(Reader):
         self.recipe = replace(
             self.recipe, inputs=inputs, options=portable_options(self.options),
             root=ffi.string(preset.root), directory=ffi.string(preset.directory),
-            date_order=preset.date_order)
+            date_order=preset.date_order,
+            refusals=[ffi.string(one) if one else None
+                      for one in preset.refusals[0:info.field_count]]
+            if info.field_count else ())
         self.paths, self.row_count = [one.path for one in inputs], info.row_count
         return sorted(layouts.values(), key=lambda i: not self.counts[i])
 

@@ -16,7 +16,6 @@ import numpy as np
 
 from .arrow import require
 from .arrow_files import parquet_type
-from .errors import notify
 from .listing import with_slashes
 from .streams import Stream, read_table
 from .table_files import Reader
@@ -54,11 +53,6 @@ def cast_array(array: Any, kind: Any) -> Any:
     return array.cast(kind)
 
 
-def report_strings(path: str, name: str) -> None:
-    notify(f'{path}: column "{name}" is converted to strings, so that all files have '
-           "one type; to keep its own, convert this file separately")
-
-
 def common_schema(dataset: Reader, names: list[str]) -> Any:
     """The indices of a dictionary are as wide as any file needs."""
     pyarrow, schema = require("pyarrow"), read_table(dataset, names, "").schema
@@ -88,22 +82,11 @@ def without_outdated_dtypes(own: Any, fields: list[Any]) -> Any:
             else own.metadata)
 
 
-def widen_field(field: Any, common: Any, stream: Stream, file: Reader) -> Any:
+def widen_field(field: Any, common: Any, file: Reader) -> Any:
     own, kind = field.type, common.type
-    start = f'{stream.name}: column "{field.name}" is'
     is_empty = field.name in file.places and not file.may_have(field.name, "not null")
-    if own == kind or is_empty:
-        pass
-    elif not can_cast(own, kind):
-        notify(f"{start} {own} here, but {kind} across all files; for a uniform type, "
-               "convert them to one file")
+    if not is_empty and not can_cast(own, kind):
         kind = own
-    elif zone_of(kind) != zone_of(own) and family_of(kind) == "zoned":
-        notify(f"{start} converted from the time zone {zone_of(own)} to {zone_of(kind)}"
-               ", so that all files have one type; to keep it, convert this file "
-               "separately")
-    elif family_of(kind) == "string" and family_of(own) not in ("string", "dictionary"):
-        report_strings(stream.name, field.name)
     return field.with_name(common.name).with_type(kind).with_nullable(
         field.nullable or common.nullable)
 
@@ -136,7 +119,7 @@ def with_common_schema(stream: Stream, common: Any, file: Reader) -> Stream:
     places = [own.names.index(name) if name in own.names
               else unmatched.pop(name.lower(), None) for name in common.names]
     fields = [field.with_nullable(True) if place is None
-              else widen_field(own.field(place), field, stream, file)
+              else widen_field(own.field(place), field, file)
               for place, field in zip(places, common)]
     others = [i for i in range(len(own)) if i not in places]
     fields += map(own.field, others)

@@ -11,7 +11,6 @@ from typing import Any, Union
 
 from ._native import ffi, lib
 from .calls import Calls
-from .errors import notify
 
 PathLike = Union[str, "os.PathLike[str]"]
 IS_WINDOWS = os.name == "nt"
@@ -59,25 +58,17 @@ def is_single(path: PathLike) -> bool:
     return bool(lib.dataset_is_single(os.fsencode(path)))
 
 
-def find_tables(path: PathLike) -> tuple[list[str], list[str]]:
-    """As find_files, and the skipped files whose rows these all contain."""
+def find_tables(path: PathLike, partial: bool = False) -> tuple[list[str], list[str]]:
+    """The tables of a path in the order of their rows, and their skipped copies."""
     calls, place = Calls(os.fspath(path)), ffi.new("struct qres_dataset **")
     handle = calls.create(place, lib.qres_dataset_close, lib.dataset_open_listing,
-                          place, [calls.text(path), ffi.NULL], calls.options())
+                          place, [calls.text(path), ffi.NULL],
+                          calls.options(partial=partial))
     paths: list[str] = []
     while found := lib.dataset_listed_path(handle, len(paths)):
         paths.append(os.fsdecode(ffi.string(found)))
-    return paths, list_copies(handle)
-
-
-def find_files(path: PathLike) -> list[str]:
-    """The tables of a path, a directory or a pattern, in the order of their rows."""
-    return find_tables(path)[0]
-
-
-def list_copies(dataset: Any) -> list[str]:
-    names = lib.dataset_copies(dataset)
-    return [os.fsdecode(ffi.string(names.items[i])) for i in range(names.count)]
+    names = lib.dataset_copies(handle)
+    return paths, [os.fsdecode(ffi.string(names.items[i])) for i in range(names.count)]
 
 
 # ---- skipped entries --------------------------------------------------------
@@ -102,34 +93,3 @@ def outermost_skipped(relative: str) -> str:
     """The skipped directory that contains an entry, or else the entry."""
     parents = (relative[:found.end()] for found in re.finditer("/", relative))
     return next((one for one in parents if not is_table_name(one)), relative)
-
-
-class Omissions:
-    """Reports the entries of directories and archives that are not read.
-
-    Attributes:
-        last_kind: The last enum dataset_entry to name. A conversion names hidden files
-            and documents too, as `compress -r` does, because its source may be deleted.
-        has_rows: Whether any entry so far may hold rows.
-    """
-
-    def __init__(self, last_kind: int = lib.DATASET_SKIPPED) -> None:
-        self.last_kind, self.has_rows = last_kind, False
-
-    def report(self, place: str, root: str, entries: dict[str, bool]) -> None:
-        """`entries` has their paths below `root`, and False for the empty ones."""
-        tables, others = set(), set()
-        for name, has_content in entries.items():
-            kind = classify(name, root)
-            has_rows = has_content and kind < lib.DATASET_OTHER
-            self.has_rows |= has_rows
-            if has_rows and kind <= self.last_kind:
-                tables.add(outermost_skipped(name))
-            elif kind <= self.last_kind == lib.DATASET_OTHER:
-                others.add(outermost_skipped(name))
-        if tables:
-            notify(f"{place}: skipped {join_names(tables)}, which may hold rows; read "
-                   "or convert them separately")
-        if others - tables:
-            notify(f"{place}: skipped what holds no table: "
-                   + join_names(others - tables))

@@ -144,7 +144,6 @@ class Mirror:
         if "file" in remote.protocols:
             return remote.path
         with remote_errors(remote.name, "read"):
-            remote.system.invalidate_cache()
             for found in find_urls(str(source), self.storage_options):
                 assert isinstance(found, UrlSource)
                 local = self.locate(remote, found.path)

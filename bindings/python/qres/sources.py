@@ -1,6 +1,7 @@
 """sources.py: file objects and URLs, of which only the needed bytes are read."""
 
 import abc
+import functools
 import importlib
 import io
 import os
@@ -91,11 +92,20 @@ class ObjectSource(Source):
 class UrlSource(Source):
     """A file of an fsspec file system."""
 
-    def __init__(self, system: Any, path: str, size: Optional[int]) -> None:
+    def __init__(self, system: Any, path: str, size: Optional[int] = None) -> None:
         self.system, self.path = system, path
-        self.whole: Optional[bytes] = system.cat_file(path) if size is None else None
-        super().__init__(display_name(system.unstrip_protocol(path)),
-                         size or len(self.whole or b""))
+        self.whole: Optional[bytes] = None
+        super().__init__(display_name(system.unstrip_protocol(path)), size or 0)
+        if not size:
+            del self.size
+
+    @functools.cached_property
+    def size(self) -> int:  # type: ignore[override]
+        """Requested on first use, as by a worker. An HTTP server may not know it."""
+        self.system.invalidate_cache()
+        if (size := self.system.info(self.path).get("size")) is None:
+            self.whole = self.system.cat_file(self.path)
+        return int(size or len(self.whole or b""))
 
     def fetch(self, start: int, end: int) -> bytes:
         if self.whole is None:
@@ -106,7 +116,7 @@ class UrlSource(Source):
         return self.whole[start:end]
 
     def __reduce__(self) -> Any:
-        return UrlSource, (self.system, self.path, self.size)
+        return UrlSource, (self.system, self.path)
 
 
 def display_name(url: str) -> str:
@@ -128,7 +138,7 @@ def list_remote(system: Any, path: str) -> list[Source]:
     else:
         return [UrlSource(system, path, details.get("size"))]
     sources: list[Source] = [
-        UrlSource(system, name, one.get("size") or system.info(name).get("size"))
+        UrlSource(system, name, one.get("size"))
         for name, one in found.items()
         if one["type"] != "directory" and not name.endswith("/")]
     for source in sources:
@@ -137,7 +147,7 @@ def list_remote(system: Any, path: str) -> list[Source]:
 
 
 def resolve_url(url: str, storage_options: Optional[dict[str, Any]]) -> tuple[Any, str]:
-    """The fsspec file system of a URL, and the path within it."""
+    """The fsspec file system of a URL, without cached listings, and the path in it."""
     try:
         fsspec = importlib.import_module("fsspec.core")
     except ImportError as error:
@@ -146,6 +156,7 @@ def resolve_url(url: str, storage_options: Optional[dict[str, Any]]) -> tuple[An
         system, path = fsspec.url_to_fs(url, **storage_options or {})
     except ValueError as error:
         raise UsageError(f"{display_name(url)}: {error}") from error
+    system.invalidate_cache()  # fsspec keeps its instances for the whole process
     return system, path
 
 

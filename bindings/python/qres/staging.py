@@ -5,7 +5,6 @@ keep their names, so the library applies its rules for columns and partition key
 """
 
 import contextlib
-import functools
 import glob
 import os
 import re
@@ -22,14 +21,12 @@ from .arrow import require
 from .arrow_files import read_arrow, read_parquet
 from .datasets import Dataset, Input
 from .errors import DataError, file_errors
-from .lakes import check_lakes, find_logs, is_log, local_logs
+from .lakes import check_names, check_parents
 from .listing import (
-    Omissions,
-    is_absent,
+    classify,
     is_single,
     is_table_name,
     scratch_directory,
-    table_path,
     with_slashes,
 )
 from .sources import Source
@@ -40,6 +37,7 @@ from .unpacking import (
     NATIVE_NAME,
     PIECE_SIZE,
     SIGNATURE_SIZE,
+    Omissions,
     Unpacked,
     choose_tables,
     content_decides,
@@ -102,7 +100,7 @@ def is_foreign(one: Input) -> bool:
 
 
 def walk_directory(root: str) -> Iterator[str]:
-    """Yields files, and with a final slash the directories that are skipped.
+    """Yields files, and with a final slash the directories that hold no rows.
 
     Follows links as the library does: once, and not to a directory above.
     """
@@ -118,27 +116,18 @@ def walk_directory(root: str) -> Iterator[str]:
             if real in seen or os.path.islink(path) and (
                     top.startswith(real) or real.startswith(top)):
                 below.remove(name)
-            elif not is_table_name(name + "/"):
+            elif classify(name + "/") > lib.DATASET_HIDDEN:
                 below.remove(name)
                 yield with_slashes(path) + "/"
             else:
                 seen.add(real)
 
 
-def has_content(one: Input) -> bool:
-    """False if the entry is too empty to hold rows."""
-    if one.data is not None:
-        return bool(one.data.size if isinstance(one.data, Source) else len(one.data))
-    table = table_path(one.path)
-    return (table == one.path or not is_absent(table)) and bool(
-        lib.dataset_may_hold_rows(os.fsencode(one.path)))
-
-
 class Place:
     """A directory or pattern: one local path, or the files of one remote listing.
 
     Attributes:
-        entries: All files and skipped directories, by their path below `root`.
+        entries: The results of walk_directory, by their path below `root`.
         tables: Those that may be tables.
     """
 
@@ -161,36 +150,15 @@ class Place:
             or content_decides(key, self.is_pattern) and is_foreign(one)}
 
     def check_lakes(self) -> None:
-        """The library has no part in reading Parquet, and cannot read checkpoints."""
-        def full_name(one: Input) -> str:
-            return one.path if one.data else with_slashes(os.path.abspath(one.path))
+        check_names(self.name, self.entries)
+        check_parents(self.name, self.tables.values())
 
-        def show(root: str) -> str:
-            is_relative = os.path.isabs(root) and not os.path.isabs(self.name)
-            return with_slashes(os.path.relpath(root)) + "/" if is_relative else root
-
-        logs = find_logs(self.tables.values())
-        for name, one in self.entries.items():
-            if one.data is None and f"/{name}".endswith("/_delta_log/"):
-                logs.update(local_logs(full_name(one).rpartition("/")[0]))
-            elif is_log(name):
-                logs[full_name(one)] = functools.partial(read_all, one)
-        check_lakes(logs, map(full_name, self.tables.values()), show)
-
-    def report_unread(self, read: Iterable[str], omissions: Omissions) -> None:
-        """A zip archive counts as read if a member is, and a log if its table is."""
-        known = set()
-        for path in map(os.path.abspath, read):
-            while path not in known:
-                known.add(path)
-                path = os.path.dirname(path)
-        omissions.report(self.name, self.root, {
-            name: has_content(one) for name, one in self.entries.items()
-            if os.path.abspath(table_path(one.path) if one.data is None else one.path)
-            not in known})
-        # The recorder's shared log may have rows with tags for such a stream.
-        omissions.has_rows |= any(one.path.endswith("/series/record.lock")
-                                  for one in self.entries.values())
+    def add_unread(self, read: Iterable[str], omissions: Omissions) -> None:
+        paths = set(map(os.path.abspath, read))
+        names = {name for name, one in self.entries.items()
+                 if os.path.abspath(one.path.removesuffix("-tail")) in paths}
+        omissions.add(self.root, (one for name, one in self.entries.items()
+                                  if name not in names), names)
 
 
 def is_place(one: Input) -> bool:
@@ -214,18 +182,13 @@ def local_copy(one: Input) -> Iterator[str]:
         yield copy.name
 
 
-def read_all(one: Input) -> bytes:
-    with local_copy(one) as path, open(path, "rb") as file:
-        return file.read()
-
-
 class Stager:
     """`columns` is a superset of the columns that will be read, or None for all."""
 
-    def __init__(self, threads: Optional[int], columns: Optional[Sequence[str]] = None,
-                 omissions: Optional[Omissions] = None) -> None:
+    def __init__(self, threads: Optional[int],
+                 columns: Optional[Sequence[str]] = None) -> None:
         self.threads, self.columns = threads, columns
-        self.omissions = omissions or Omissions()
+        self.omissions = Omissions()
         self.spool: Optional[Spool] = None
 
     def stage_table(self, one: Unpacked) -> Input:
@@ -256,14 +219,20 @@ class Stager:
             return inputs
         place.check_lakes()
         chosen = [files[name] for name in choose_tables(list(files), place.is_pattern)]
-        place.report_unread((one.path for one in chosen), self.omissions)
+        place.add_unread((one.path for one in chosen), self.omissions)
         staged = [one for file in chosen for one in self.stage_file(file)]
-        return as_listing(place.root, [
-            self.stage_table(Unpacked(one.path, one.path, "table")) if one.data is None
-            else one for one in staged])
+        return as_listing(place.root, list(map(self.with_data, staged)))
+
+    def with_data(self, one: Input) -> Input:
+        """The library accepts no local path in a listing."""
+        return one if one.data is not None else one._replace(
+            data=self.stage_table(Unpacked(one.path, one.path, "table")).data)
 
     def stage(self, inputs: list[Input]) -> list[Input]:
-        """Replaces the inputs that the library cannot read."""
+        """Replaces the inputs that the library cannot read, and adds the unread ones.
+
+        The library refuses those of the latter that have the columns of the table.
+        """
         staged = []
         for place, group in groupby(inputs, lambda one: one.listed_in):
             for part in [list(group)] if place else ([one] for one in group):
@@ -274,7 +243,7 @@ class Stager:
                         staged += as_members(part[0].path, self.stage_file(part[0]))
                     else:
                         staged += part
-        return staged
+        return staged + list(map(self.with_data, self.omissions.tables))
 
 
 def as_listing(root: str, inputs: list[Input]) -> list[Input]:

@@ -4,18 +4,20 @@ The rules are in spec/inference.md, "Archives in Python".
 """
 
 import contextlib
-import functools
 import importlib
 import os
 import re
 import shutil
 import zipfile
-from collections.abc import Generator, Iterator
+from collections.abc import Generator, Iterable, Iterator
 from typing import IO, Any, NamedTuple, Optional
 
+from ._native import ffi, lib
+from .calls import Calls
+from .datasets import Input, lend_input
 from .errors import DataError, QresError
-from .lakes import check_lakes, is_log
-from .listing import Omissions, is_table_name, scratch_directory
+from .lakes import check_names
+from .listing import classify, is_table_name, outermost_skipped, scratch_directory
 from .zstd_files import unpack_zstd
 
 # host/base/io/foreign_format.c has the same signatures.
@@ -83,7 +85,10 @@ def content_decides(relative: str, is_pattern: bool = False) -> bool:
 
 
 def choose_tables(names: list[str], keeps_all: bool) -> list[str]:
-    """One copy of each table. Other extensions count only if no known one occurs."""
+    """One copy of each table, or those that the library can compare.
+
+    Other extensions count only if no known one occurs.
+    """
     def rank(name: str) -> int:
         return (0 if name.lower().endswith(".qres") else
                 1 if NATIVE_NAME.search(name) or COLUMNAR_NAME.search(name) else
@@ -95,7 +100,39 @@ def choose_tables(names: list[str], keeps_all: bool) -> list[str]:
     for name in sorted(names, key=lambda name: (rank(name), name)):
         if keeps_all or rank(name) <= limit:
             by_stem.setdefault(stem_of(name), name)
-    return sorted(by_stem.values())
+    return sorted({*by_stem.values(), *filter(NATIVE_NAME.search, names)})
+
+
+class Omissions:
+    """The entries of directories and archives that are not read.
+
+    Attributes:
+        last_kind: The last enum dataset_entry to examine. A conversion includes hidden
+            files, because its source may be deleted.
+        tables: Those that hold rows, each listed in its directory.
+        others: The names of the others, except for bookkeeping.
+    """
+
+    def __init__(self, last_kind: int = lib.DATASET_SKIPPED) -> None:
+        self.last_kind = last_kind
+        self.tables: list[Input] = []
+        self.others: set[str] = set()
+
+    def add(self, root: str, entries: Iterable[Input], read: Iterable[str]) -> None:
+        """Entries with the stem of a file that is read are its copies."""
+        stems = set(map(stem_of, read))
+        for one in entries:
+            name, calls = one.path[len(root):], Calls(one.path)
+            kind = classify(name, root)
+            if kind == lib.DATASET_BOOKKEEPING or stem_of(name) in stems:
+                continue
+            with calls.raising():
+                has_rows = kind <= self.last_kind and lib.dataset_holds_rows(
+                    ffi.new("struct qres_input *", lend_input(calls, one)), ffi.NULL)
+            if has_rows:
+                self.tables.append(one._replace(listed_in=root))
+            else:
+                self.others.add(outermost_skipped(name))
 
 
 # ---- unpacking --------------------------------------------------------------
@@ -157,14 +194,17 @@ def zip_tables(archive: zipfile.ZipFile, name: str, keeps_all: bool,
         with archive.open(members[member]) as file:
             return match_signature(file.read(SIGNATURE_SIZE)) != "table"
 
+    def load(member: str) -> Input:
+        may_hold_rows = classify(member) <= omissions.last_kind
+        return Input(f"{name}/{member}",
+                     archive.read(members[member]) if may_hold_rows else b"")
+
+    check_names(name, (one.filename.replace("\\", "/").removeprefix("./")
+                       for one in archive.infolist()))
     chosen = choose_tables([one for one in members if len(members) == 1
                             or is_table_name(one) or content_decides(one)
                             and is_foreign(one)], keeps_all)
-    check_lakes({f"{name}/{one}": functools.partial(archive.read, details)
-                 for one, details in members.items() if is_log(one)},
-                [f"{name}/{one}" for one in chosen])
-    omissions.report(name, f"{name}/", {
-        one: members[one].file_size != 0 for one in members.keys() - chosen})
+    omissions.add(f"{name}/", map(load, sorted(members.keys() - chosen)), chosen)
     if not chosen:
         raise DataError(f"{name}: the zip file contains no table")
     return {one: members[one] for one in chosen}

@@ -11,7 +11,7 @@ import numpy as np
 from ._native import ffi, lib
 from .calls import Calls, name_of
 from .errors import ColumnError, UsageError, own_words, visible
-from .listing import PathLike, find_files, scratch_directory
+from .listing import PathLike, find_tables, scratch_directory
 from .names import listed_names
 from .staging import is_staged
 from .table_files import File
@@ -146,7 +146,7 @@ def input_files(table: Any, given: dict[str, Any]
         given = {name: opened.get(name) if value in (None, 0) else value
                  for name, value in given.items()}
     elif isinstance(table, (str, os.PathLike)):
-        paths = find_files(table)
+        paths = find_tables(table, bool(given.get("partial")))[0]
     else:
         with scratch_directory() as folder:
             path = os.path.join(folder, "frame.qres")

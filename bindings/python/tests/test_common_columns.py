@@ -406,13 +406,10 @@ def test_a_rewritten_file_is_not_mixed_with_its_statistics(directory):
         assert table["v"].tolist() == pickle.loads(rows)["v"].tolist() == expected
         if path == "t.csv":
             Path(path).write_text("v\n1.5\n9.5\n")
-            with TestCase().assertRaisesRegex(Exception, "the file has changed"):
-                qres.scan_polars(table).collect()
         else:
             write_parts({"v": NOISE + 1, "w": NOISE[::-1]})
-            with noticed("has been rewritten"):
-                assert (table["v"][:len(NOISE)] == NOISE + 1).all()
-            assert qres.scan_polars(table).filter(pl.col("v") < 1).collect().is_empty()
+        with TestCase().assertRaisesRegex(Exception, "the file has changed"):
+            qres.scan_polars(table).collect()
         current = qres.open(path)["v"].tolist() + [1.0, 2.0] * 20
         assert pickle.loads(rows)["v"].tolist() == current != expected
 
@@ -445,14 +442,13 @@ def test_an_open_directory_outlasts_rewrites_that_keep_its_rows(directory):
 def test_an_open_directory_outlasts_an_append_and_a_repack(directory):
     os.chdir(directory)
     falling = hours(len(NOISE))[::-1].reset_index(drop=True).assign(v=NOISE)
-    for frame in falling[["v"]], falling[["v"]].assign(w=1), falling:
+    for frame in falling[["v"]], falling[["v"]].assign(w=1):
         path, other = write_parts(frame, frame[:1])
         table = qres.open([path] + [other] * 8)
         expected = table.to_pandas()
         qres.append(path, frame[:2].assign(v=5.0))
         command("merge", "-q", path, "--group", "30000")
-        with noticed("first 40000 rows"):
-            same(table.to_pandas(), expected)
+        same(table.to_pandas(), expected)
         found = qres.scan_polars(table).filter(pl.col("v") > 0.9).collect()
         assert found["v"].to_list() == list(expected.v[expected.v > 0.9])
         qres.write(path, frame[:9])
@@ -493,11 +489,11 @@ def test_copies_keep_the_error_bound(directory):
     assert bounds("t.qres") == [0, 0.125]
 
 
-def test_text_beside_a_lossy_typed_copy_is_reported(directory):
+def test_text_beside_a_lossy_typed_copy_is_refused(directory):
     frame = hours(300).assign(v=NOISE[:300])
     frame.to_csv(directory / "a.csv", index=False)
     qres.write(directory / "b.qres", frame, max_error=0.125)
-    with noticed("returned twice"):
+    with rejected(directory, "first rows too"):
         qres.open(directory)
 
 

@@ -198,18 +198,29 @@ def test_a_second_export_checks_its_directory():
         assert len(qres.open(target)) == 2
         export("3.csv", "n,v\n3,1.5\n", replace=True)
         os.remove(f"d{i}/1.csv")
-        with warns("no source for 1.parquet"):
-            export("4.csv", "n,v\n4,1\n")
+        export("4.csv", "n,v\n4,1\n")
     assert duckdb.sql("select sum(v) from 'out/*.parquet'").fetchall() == [(5.5,)]
+    os.rename("d0/4.csv", "d0/5.csv")
+    fails(qres.FileTakenError, "same rows as the new 5.parquet", qres.convert, "d0",
+          "out", to="parquet")
 
 
-def test_an_export_reports_a_changed_zone():
+def test_an_empty_export_is_not_converted():
+    os.mkdir("d")
+    Path("d/a.csv").write_bytes(TEXT)
+    Path("d/b.csv").write_bytes(b"")
+    subprocess.run([QRES, "compress", "-qr", "d", "-o", "arc"], check=True)
+    for source in "d", "arc":
+        assert qres.convert(source, f"{source}-pq/", to="parquet").rows == 2
+        assert names_in(f"{source}-pq") == ["a.parquet"]
+
+
+def test_an_export_has_one_zone():
     os.mkdir("d")
     times = ["2025-01-01T00:00:00+01:00", "2025-06-01T00:00:00+02:00"]
     for i, time in enumerate(times):
         Path(f"d/{i}.csv").write_text(f"time,v\n{time},1\n")
-    with warns("from the time zone +02:00 to +01:00"):
-        qres.convert("d", "lake", to="parquet")
+    qres.convert("d", "lake", to="parquet")
     found = pl.read_parquet("lake")["time"].to_list()
     assert found == list(map(datetime.fromisoformat, times))
 
@@ -320,8 +331,10 @@ def test_zip_archives():
     assert subprocess.check_output([QRES, "cat", "a.qres"]) == TEXT
     make_zip("a.zip", {"../1.csv": TEXT, "x/2.csv.xz": lzma.compress(TEXT),
                        "3.txt": TEXT})
-    with warns("skipped 3.txt"):
-        assert qres.open("a.zip").paths == ["a.zip/1.csv", "a.zip/x/2.csv.xz"]
+    fails(qres.DataError, "3.txt: holds rows", qres.open, "a.zip")
+    with warns("partial"):
+        assert qres.open("a.zip", partial=True).paths == ["a.zip/1.csv",
+                                                          "a.zip/x/2.csv.xz"]
     qres.convert("a.zip", "out/")
     assert names_in("out") == ["1.qres", "3.txt.qres", "x/2.qres"]
     Path("bad.zip").write_bytes(Path("one.zip").read_bytes().replace(b"2,5", b"2,6"))
@@ -420,19 +433,23 @@ def test_error_bounds_survive_a_round_trip():
         assert bounds("b.qres") == [0]
 
 
-def test_a_skipped_table_makes_a_conversion_incomplete():
+def test_a_skipped_table_fails_a_conversion():
     os.mkdir("d")
     pq.write_table(TABLE, "d/b.parquet")
     targets = (("out", "csv"), ("out.csv", None))
     for target, to in targets:
         assert qres.convert("d", target, to=to).is_complete
-    qres.write("d/a.qres", TABLE)
+    qres.write("d/a.qres", TABLE[:4])
     for target, to in targets:
-        with warns("skipped b.parquet"):
-            assert not qres.convert("d", target, to=to, replace=True).is_complete
+        fails(qres.DataError, "b.parquet", qres.convert, "d", target, to=to,
+              replace=True)
+    with warns("b.parquet"):
+        done = qres.convert("d", "out", to="csv", replace=True, partial=True)
+    assert (done.rows, done.is_complete) == (4, False)
+    fails(qres.UsageError, "inside the input", qres.convert, "d", "d/all.csv")
 
 
-def test_skipped_series_make_a_conversion_incomplete():
+def test_skipped_series_fail_a_conversion():
     os.makedirs("archive/m/series")
     qres.write("archive/m/2025-06-01.qres", TABLE)
     # A stream whose rows with tags are all in the log has only the lock file.
@@ -441,8 +458,7 @@ def test_skipped_series_make_a_conversion_incomplete():
         os.rename("a.qres", f"archive/m/series/{name}")
         for source in "archive", "archive/m":
             for target in "out/", "out.parquet":
-                with warns("rows with tags"):
-                    assert not qres.convert(source, target, replace=True).is_complete
+                fails(qres.DataError, "qres query", qres.convert, source, target)
         os.remove(f"archive/m/series/{name}")
 
 
@@ -456,41 +472,43 @@ def save_as_three_sources(name, members):
     return name, f"{name}.zip", f"memory://{name}"
 
 
-def test_conversions_list_what_they_skip():
+def test_conversions_leave_out_no_table():
     silent = dict.fromkeys(
         ("2020/x.csv", "2021/x.csv", "_SUCCESS", "_temporary/0/x.csv",
          ".qres-undo/x.csv", "2020/.qres-undo/x.qres", "2020/.x.csv.crc"), TEXT)
-    cases = (("", ""), ("README.md", "README.md"), ("_2019/a/x.csv", "_2019/"),
-             ("2020/LOG1", "LOG1"), (".old/x.csv", ".old/"), ("x.csv.part",) * 2)
-    for i, (member, shown) in enumerate(cases):
-        members = {**silent, member: TEXT} if member else silent
+    cases = ("", "README.md", "notes", "_2019/a/x.csv", "2020/LOG1", ".old/x.csv",
+             "x.csv.part")
+    for i, member in enumerate(cases):
+        text = b"Battery low.\nReplaced it.\n" if member == "notes" else TEXT
+        members = {**silent, member: text} if member else silent
         for k, source in enumerate(save_as_three_sources(f"skips{i}", members)):
-            for target in f"out{i}{k}/", f"out{i}{k}.qres":
-                with warns(shown) if shown else contextlib.nullcontext():
-                    done = qres.convert(source, target)
-                assert (done.rows, done.is_complete) == (4, i < 2), (source, target)
-            said = notices(qres.open, source)
-            assert shown in said if i in (2, 3) else not said, said
-    for name, said in ("skips0", ""), ("skips2", "skips2/_2019: warning"):
-        done = subprocess.run([QRES, "compress", "-qr", name, "-o", f"{name}-qres"],
-                              check=True, capture_output=True, text=True)
-        assert said in done.stderr and bool(said) == bool(done.stderr), done
-    assert names_in("skips0-qres") == ["2020/x.qres", "2021/x.qres"]
-    assert b"skipped _2019/" in subprocess.check_output(
-        [QRES, "merge", "-q", "skips2-qres", "-o", "a.qres"], stderr=subprocess.STDOUT)
+            if i < 3:
+                said = notices(qres.convert, source, f"out{i}{k}/")
+                assert member in said and bool(said) == bool(member), said
+            else:
+                fails(qres.DataError, member, qres.convert, source, f"out{i}{k}/")
+            if i in (3, 4):
+                fails(qres.DataError, member, qres.convert, source, "out.qres")
+            else:
+                assert qres.convert(source, f"out{i}{k}.qres").rows == 4
+    for i, code in (0, 0), (2, 0), (3, 0), (4, 4):
+        done = subprocess.run([QRES, "compress", "-qr", f"skips{i}", "-o", f"qres{i}"],
+                              capture_output=True)
+        assert (done.returncode, bool(done.stderr)) == (code, bool(code)), done
+    assert names_in("qres0") == ["2020/x.qres", "2021/x.qres"]
+    fails(qres.DataError, "_2019/a/x.qres", qres.merge, "qres3", output="a.qres")
 
 
-def test_only_a_verified_copy_leaves_a_conversion_complete():
+def test_a_conversion_reads_the_complete_copy():
     os.mkdir("d")
     Path("d/a.csv").write_bytes(TEXT)
     subprocess.run([QRES, "compress", "-qr", "d"], check=True)
-    for target in "out/", "out.qres":
-        assert qres.convert("d", target).is_complete
-    Path("d/a.csv").write_bytes(TEXT + b"2025-01-01 02:00;3,5\r\n")
-    os.utime("d/a.csv", (0, 0))
-    for target in "out/", "out.qres":
-        with warns("skipped a.csv"):
-            assert not qres.convert("d", target, replace=True).is_complete
+    for rows in 2, 3:
+        for target in "out/", "out.qres":
+            assert qres.convert("d", target, replace=True).rows == rows
+        Path("d/a.csv").write_bytes(TEXT + b"2025-01-01 02:00;3,5\r\n")
+    make_zip("d.zip", {one.name: one.read_bytes() for one in Path("d").iterdir()})
+    assert len(qres.open("d.zip")) == 3
 
 
 def parquet_bytes(table):
@@ -498,61 +516,28 @@ def parquet_bytes(table):
     return sink.getvalue()
 
 
-def lake_logs():
-    """Pairs of whether a table with two data files is refused, and its log."""
-    def commit(version, *actions):
-        return {f"_delta_log/{version:020}.json":
-                "\n".join(map(json.dumps, actions)).encode()}
-
-    def checkpoint(*actions):
-        return {f"_delta_log/{9:020}.checkpoint.parquet": parquet_bytes(pa.table({
-            key: [one.get(key) for one in actions] for key in ("add", "remove")}))}
-
-    def metadata(*summaries):
-        return {"metadata/v9.metadata.json": b"{}", "metadata/v10.gz.metadata.json":
-                gzip.compress(json.dumps({
-                    "format-version": 2, "current-snapshot-id": 0,
-                    "snapshots": [{"snapshot-id": i, "summary": one}
-                                  for i, one in enumerate(summaries)]}).encode())}
-
-    a, b = ({"add": {"path": name, "deletionVector": None}} for name in "ab")
-    remove = {"remove": {"path": "a"}}
-    append = {"operation": "append", "added-data-files": "1", "total-data-files": "2"}
-    return [(False, commit(0, a, {"commitInfo": remove}) | commit(1, b)),
-            (True, commit(0, a) | commit(1, b, remove)),
-            (True, commit(0, a, {"add": {"deletionVector": {"cardinality": 1}}})),
-            (False, checkpoint(a) | commit(9, a) | commit(10, b)),
-            (True, checkpoint(a, b, remove)), (True, checkpoint(b)),
-            (False, metadata(append, append)),
-            (True, metadata({**append, "total-delete-files": "1"})),
-            (True, metadata(append, {"operation": "overwrite"})),
-            (True, metadata({**append, "total-data-files": "1"}))]
-
-
 def test_delta_and_iceberg_tables():
-    def expect(is_refused, function, *arguments):
-        if is_refused:
-            fails((qres.DataError, duckdb.Error), "that its log", function, *arguments)
-        else:
-            assert "t/: warning: this" in notices(function, *arguments), arguments
-
     data = dict.fromkeys(("k=1/a.parquet", "k=2/b.parquet"), parquet_bytes(TABLE))
+    logs = {"deltalake": f"_delta_log/{0:020}.json",
+            "pyiceberg": "metadata/v1.metadata.json"}
     connection = qres.connect_duckdb()
-    for i, (is_refused, log) in enumerate(lake_logs()):
-        name = f"lake{i}"
-        members = {f"t/{key}": value for key, value in (data | log).items()}
+    for package, log in logs.items():
+        name, words = package[:3], f"with the package {package}"
+        members = {f"t/{key}": value for key, value in {**data, log: b"?"}.items()}
         for source in (*save_as_three_sources(name, members), f"{name}/t/*/*.parquet",
+                       f"{name}/t/k=1", f"memory://{name}/t/k=1",
                        f"memory://{name}/t/*/*.parquet"):
-            expect(is_refused, qres.open, source)
-        expect(is_refused, qres.convert, name, f"{name}-out/")
+            fails(qres.DataError, words, qres.open, source, partial=True)
+            for target in "out/", "out.qres":
+                fails(qres.DataError, words, qres.convert, source, target)
+        assert len(qres.open([f"{name}/t/{key}" for key in data])) == 12
         qres.write(f"{name}/a.qres", TABLE)
-        is_refused &= not any("checkpoint" in key for key in log)  # C cannot read it
-        expect(is_refused, connection.execute, f"from read_qres('{name}')")
-        for words in ("cat", "-q"), ("compress", "-qr"):
-            done = subprocess.run([QRES, *words, name], capture_output=True, text=True)
-            assert f"{name}/t/: {'' if is_refused else 'warning: '}this" in done.stderr
-    os.rename("lake1/t", "lake1/_t")
-    assert "skipped _t/" in notices(qres.open, "lake1")
+        fails(duckdb.Error, words, connection.execute, f"from read_qres('{name}')")
+        for source in name, f"{name}/t/k=1":
+            for command in ("cat", "--partial"), ("compress", "-qr"):
+                done = subprocess.run([QRES, *command, source], capture_output=True,
+                                      text=True)
+                assert done.returncode == 4 and words in done.stderr, done
 
 
 def test_imported_text_keeps_its_name():

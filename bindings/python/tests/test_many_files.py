@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""test_many_files.py: every reader returns each row of several files once, or warns.
+"""test_many_files.py: every reader returns each row of several files once, or fails.
 
 Usage: test_many_files.py TREE QRES.
 """
@@ -8,6 +8,7 @@ import gzip
 import os
 import subprocess
 import sys
+import time
 import warnings
 from pathlib import Path
 from unittest import TestCase
@@ -40,10 +41,20 @@ def expect(source, count, words=None, readers=READERS):
                 assert reader(source) == count
 
 
-def command(*arguments):
+def refused(source, words, partial_count=None, readers=READERS):
+    for reader in readers:
+        with raises(Exception, words):
+            reader(source)
+    if partial_count is not None:
+        with noticed("partial"):
+            assert len(qres.open(source, partial=True)) == partial_count
+
+
+def command(*arguments, code=0):
     """Returns the messages."""
-    return subprocess.run([sys.argv[2], *arguments], check=True, capture_output=True,
-                          text=True).stderr
+    done = subprocess.run([sys.argv[2], *arguments], capture_output=True, text=True)
+    assert done.returncode == code, done
+    return done.stderr
 
 
 def day_text(day, name="v", word=None, count=24):
@@ -80,24 +91,85 @@ def test_text_beside_its_compressed_file(directory):
 def test_text_that_changed_after_compression(directory):
     os.chdir(directory)
     save_compressed("logs/a.csv", day_text(1))
-    before = os.stat("logs/a.csv")
-    for text in day_text(1, count=30), day_text(2):
-        save("logs/a.csv", text)
-        expect("logs", 24, "skipped a.csv in favour of a.qres")
-        os.utime("logs/a.csv", ns=(before.st_atime_ns, before.st_mtime_ns))
-        expect("logs/*", 24, "skipped a.csv in favour of a.qres")
+    save("logs/a.csv", day_text(1, count=30))
+    for source in "logs", "logs/*", ["logs/a.csv", "logs/a.qres"]:
+        expect(source, 30)
+    assert "remove that copy" in command("merge", "logs", "--unique", code=4)
+    save("logs/a.csv", day_text(2))
+    refused("logs", "a.csv: differs from a.qres", 24)
+
+
+def test_text_beside_its_corrected_or_lossy_file(directory):
+    os.chdir(directory)
+    save_compressed("logs/a.csv", day_text(1))
+    save("fix.csv", "time,v\n2025-06-01 00:00:00,7.5\n")
+    time.sleep(0.02)  # the resolution of modification times
+    command("merge", "logs", "fix.csv", "--update")
+    assert qres.open("logs")["v"][0] == 7.5
+    command("merge", "logs", "--delete", "--from", "2025-06-01 03:00",
+            "--keep-previous")
+    expect("logs", 18)
+    command("merge", "logs", "--discard-previous")
+    refused("logs", "differs from a.qres", 18)  # the last rows may be new
+    lines = Path(sys.argv[1], "samples/jena.csv").read_text().splitlines(True)
+    save("logs/a.csv", "".join(lines[:201]))
+    command("compress", "-f", "logs/a.csv", "--max-error", "0.5")
+    os.utime("logs/a.csv")
+    expect("logs", 200)
+    save("logs/a.csv", "".join(lines[:202]))
+    refused("logs", "differs from a.qres", 200)
 
 
 def test_other_copies(directory):
     os.chdir(directory)
     for name in "logs/a.csv", "logs/a.csv.gz":
         save(name, day_text(1))
-    expect("logs", 24, "skipped a.csv.gz in favour of a.csv", PYTHON_READERS)
+    expect("logs", 24)
     command("compress", "logs/a.csv")
     save("logs/a.csv.bak", day_text(1))
     expect("logs/*", 24)
-    expect(["logs/a.csv", "logs/a.qres"], 48, "read twice", PYTHON_READERS)
+    expect(["logs/a.csv", "logs/a.qres"], 24)
     expect(["logs/a.qres"] * 2, 48)
+    qres.convert("logs/a.qres", "logs/a.parquet")
+    for day in 2, 3:
+        save(f"logs/{day}.dat", day_text(day))
+    command("compress", "--join", "logs/2.dat", "logs/3.dat", "-o", "logs/june.qres")
+    expect("logs", 72)
+
+
+def test_different_units_and_zones(directory):
+    os.chdir(directory)
+    for day, unit in enumerate(("degC", "°C", "degF"), 1):
+        save(f"d/{day}.csv", f"time,v,n\nTS,{unit},1/s\n2025-06-0{day} 00:00,20,{day}\n"
+             f"2025-06-0{day} 01:00,21,0\n")
+    expect(["d/1.csv", "d/2.csv"], 4)
+    words = 'column "v" has degF in 3.csv, but degC'
+    refused("d", words, readers=PYTHON_READERS)
+    for columns in "avg(v)", "max(v)", "count(*) FILTER (v > 0)":
+        with raises(Exception, words):
+            query("d", columns)
+    with raises(qres.DataError, words):
+        qres.open("d", partial=True)["v"]
+    assert query("d", "sum(n)") == qres.open("d")["n"].sum() == 6
+    assert qres.scan_polars("d").select("n").collect()["n"].sum() == 6
+    assert qres.read_dask("d")["n"].sum().compute(scheduler="sync") == 6
+    assert qres.convert("d", "out/", to="parquet").rows == 6
+    save("z/1.csv", "time,v\n2025-06-01T00:00:00+02:00,1\n")
+    save("z/2.csv", "time,v\n2025-06-02T00:00:00,2\n")
+    refused("z", '"time" has no time zone in 2.csv', readers=PYTHON_READERS)
+    assert query("z", "sum(v)") == 3
+
+
+def test_files_without_a_header_row(directory):
+    os.chdir(directory)
+    rows = day_text(1).partition("\n")[2]
+    save("d/1.csv", rows)
+    save("d/2.csv", rows.replace("-01 ", "-02 "))
+    expect("d", 48)
+    save("d/3.csv", "2025-06-03 00:00:00,1013,1.5\n2025-06-03 00:10:00,1014,2.5\n")
+    refused("d", "3.csv: its 3 columns cannot be matched with the 2", 48)
+    save("d/3.csv", day_text(3, count=3))
+    refused(["d/1.csv", "d/3.csv"], "no header row", 24)
 
 
 def test_extensions(directory):
@@ -110,7 +182,7 @@ def test_extensions(directory):
         expect(source, 96)
 
 
-def test_skipped_tables_are_named(directory):
+def test_skipped_files_fail_only_if_they_hold_rows(directory):
     os.chdir(directory)
     save_compressed("logs/new.csv", day_text(1))
     for name in ("README.txt", "plot.png", ".hidden.csv", ".new.qres.x4Ab1c", "x.csv~",
@@ -121,14 +193,23 @@ def test_skipped_tables_are_named(directory):
     if os.name == "posix":
         Path("logs/cycle/up").symlink_to("../plots")
     expect("logs", 24)
-    for name in "x.dat", "x.parquet":
-        save(f"logs/deep/{name}", day_text(2))
-        expect("logs", 24, f"skipped {name},")
-        os.remove(f"logs/deep/{name}")
+    save("logs/notes.txt", "Logger replaced on 2 June.\nBattery low, again.\n")
+    save("logs/sites.txt", "site,height\nnorth,3\n")
+    save("logs/TODO", "calibrate\n")
+    save("logs/export.csv", "")
+    qres.convert("logs/sites.txt", "logs/other.parquet")
+    expect("logs", 24)
+    save("2.csv", day_text(2))
+    for name in "x.dat", "LOG1", "x.log.gz", "_2019/x.csv", "x.parquet", "_old/x.qres":
+        save(path := f"logs/deep/{name}", day_text(2))
+        if name.endswith((".parquet", ".qres")):
+            qres.convert("2.csv", path, replace=True)
+        refused("logs", f"{name}: holds rows", 24)
+        os.remove(path)
     save("logs/series/y/p.csv", day_text(2))  # not a recorder's directory
     expect("logs", 48)
     save("only/site=a/p.dat", day_text(2))
-    with raises(qres.MissingFileError, "skipped p.dat"):
+    with raises(qres.MissingFileError, "such as p.dat"):
         qres.open("only")
 
 
@@ -138,19 +219,18 @@ def test_compression_does_not_add_side_files(directory):
     save("d/notes.txt", "Logger replaced on 2 June.\nBattery low.\n")
     save("d/settings.json", '{"v": 100, "saved": "2025-01-01 10:00"}\n')
     command("compress", "-r", "d")
-    expect("d", 24, "skipped notes.txt.qres, settings.json.qres")
-    with noticed("skipped notes.txt.qres"):
-        assert qres.convert("d", "out/") == qres.Converted(24, 2, False)
+    expect("d", 24)
     for name in "notes.txt", "settings.json":
         os.remove(f"d/{name}")
         os.remove(f"d/{name}.qres")
     save_compressed("d/2.dat", day_text(2))
     expect("d", 48)
     save("d/sites.csv", "site,height\nnorth,3\n")
-    expect("d", 49, '"time" is missing in sites.csv')
+    refused("d", 'sites.csv: lacks the timestamp column "time"', 48)
+    expect(["d/1.qres", "d/sites.csv"], 25)
     os.remove("d/sites.csv")
     qres.write("d/sites.qres", {"height": [3]})
-    expect("d", 49, '"time" is missing in sites.qres')
+    refused("d", "sites.qres: lacks the timestamp", 48)
 
 
 def test_stream_directory(directory):
@@ -174,11 +254,18 @@ def test_remote_directory(directory):
     expect("memory://many", 24, readers=PYTHON_READERS)
     system.put("a.csv", "/many/A.csv")
     for source in "memory://many", "memory://many/*":
-        expect(source, 24, "skipped A.csv in favour of A.QRES", PYTHON_READERS)
+        expect(source, 24, readers=PYTHON_READERS)
+    system.pipe("/many/A.csv", day_text(1, count=30).encode())
+    expect("memory://many", 30, readers=PYTHON_READERS)
+    system.pipe("/many/A.csv", day_text(2).encode())
+    refused("memory://many", "differs from A.QRES", 24, PYTHON_READERS)
+    system.put("a.csv", "/many/A.csv")
     system.mv("/many/A.csv", "/many/old/b.csv")
-    expect("memory://many", 24, "is also in", PYTHON_READERS)
+    expect("memory://many", 24, readers=PYTHON_READERS)
     system.pipe("/many/old/b.csv", day_text(2).encode())
     expect("memory://many", 48, readers=PYTHON_READERS)
+    system.pipe("/many/b.qres-tail", b"rows")
+    refused("memory://many", "write-ahead log", 48, PYTHON_READERS)
 
 
 def test_words_in_a_typed_table(directory):
@@ -197,28 +284,29 @@ def test_commands_that_read_several_files(directory):
     for name in "watch", "anomalies":
         messages = command(name, "1.qres", "2.qres", "3.qres")
         assert '2.qres: column "v" has text' in messages and "only in case" in messages
-        assert "1.csv as well as 1.qres" in command(name, "1.csv", "1.qres")
+        assert "list one copy" in command(name, "1.csv", "1.qres", code=4)
     save("1.csv.gz", day_text(1))
-    messages = command("compress", "1.csv", "1.csv.gz", "3.csv", "--join", "-o", "j")
-    assert "1.csv.gz as well as 1.csv" in messages and "only in case" in messages
+    assert "list one copy" in command("compress", "1.csv", "1.csv.gz", "--join", "-o",
+                                      "j", code=4)
+    assert "only in case" in command("compress", "1.csv", "3.csv", "--join", "-o", "j")
 
 
 def test_warnings_of_the_plain_extension(directory):
     os.chdir(directory)
-    qres.write("a.qres", {"Temp": [1.5]})
-    qres.write("b.qres", {"temp": [2.5]})
+    qres.write("a.qres", {"temp": [1.5]})
+    qres.write("b.qres", {"temp": ["high"]})
     script = """import duckdb, sys
 db = duckdb.connect(config={"allow_unsigned_extensions": True})
 db.load_extension(sys.argv[1])
-db.execute("SELECT avg(temp) FROM '*.qres'").fetchall()"""
+db.execute("SELECT max(temp) FROM '*.qres'").fetchall()"""
     done = subprocess.run([sys.executable, "-c", script, qres.duckdb_extension()],
                           check=True, capture_output=True, text=True)
-    assert "warning: b.qres: column \"temp\" differs only in case" in done.stderr
+    assert "warning: b.qres: column \"temp\" has text" in done.stderr
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
         qres.connect_duckdb().sql("FROM '*.qres'")
     assert caught[0].filename == __file__
-    with raises(Exception, "differs only in case"):  # the runner makes it an error
+    with raises(Exception, "has text"):  # the runner makes it an error
         query("*.qres")
 
 

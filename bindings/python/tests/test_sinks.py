@@ -10,6 +10,7 @@ import gzip
 import io
 import logging
 import os
+import pickle
 import subprocess
 import sys
 import unittest
@@ -254,6 +255,28 @@ def test_s3(directory):
 
 def test_s3_partitions(_):
     check_partitions("s3://logs/sites", **s3_options())
+
+
+def test_s3_is_never_cached(directory):
+    options, pattern = s3_options(), "s3://logs/fresh/*.qres"
+    other = fsspec.filesystem("s3", skip_instance_cache=True,
+                              **options["storage_options"])
+
+    def upload(name, count):
+        qres.write(directory / "a.qres", FRAME[:count])
+        other.put_file(str(directory / "a.qres"), f"logs/fresh/{name}")
+
+    upload("1.qres", 10)
+    assert len(qres.open(pattern, **options)) == 10
+    upload("2.qres", 20)
+    assert len(qres.open("s3://logs/fresh/2.qres", **options)) == 20
+    assert len(qres.open(pattern, **options)) == 30
+    upload("2.qres", 1000)
+    assert len(read("s3://logs/fresh/2.qres", **options)) == 1000
+    frame = qres.read_dask(pattern, **options)
+    qres.append(directory / "a.qres", FRAME[:5000])
+    other.put_file(str(directory / "a.qres"), "logs/fresh/2.qres")
+    assert len(pickle.loads(pickle.dumps(frame)).compute(scheduler="sync")) == 1010
 
 
 def test_command_names_a_url_as_the_cause(directory):

@@ -210,7 +210,6 @@ int dataset_aggregate(const struct qres_dataset *dataset, const char *name,
     files_enter(&locale);
     result = compute_total(&total, aggregate, out);
     files_leave(&locale);
-    dataset_report_rewrite(dataset->self);
     qres_scan_close(total.scan);
     qres_buffer_free(&total.texts[0]);
     qres_buffer_free(&total.texts[1]);

@@ -45,7 +45,7 @@ static int list_parents(const char *path, size_t skipped,
     return QRES_OK;
 }
 
-void dataset_warn_of_journals(const struct qres_dataset *dataset) {
+int dataset_check_journals(struct qres_dataset *dataset, struct fault *fault) {
     const char *root = STATE_PATH("%s.", dataset->root);
     struct string_array roots = {0};
     const char *previous = dataset->root;
@@ -54,7 +54,7 @@ void dataset_warn_of_journals(const struct qres_dataset *dataset) {
 
     if ((dataset->files.count == 1 && !dataset->files.items[0].is_listed) ||
         platform_stat(root, &own) != 0) {
-        return;
+        return QRES_OK;
     }
     result = string_array_add(&roots, dataset->root);
     for (size_t i = 0; result == QRES_OK && i < dataset->files.count; i++) {
@@ -70,11 +70,12 @@ void dataset_warn_of_journals(const struct qres_dataset *dataset) {
     result = result == QRES_OK ? dataset_list_ancestors(root, &roots) : result;
     for (size_t i = 0; result == QRES_OK && i < roots.count; i++) {
         if (dataset_has_leftover(roots.items[i], JOURNAL_NAME, &own)) {
-            dataset_warn(dataset,
-                         roots.items[i][0] != '\0' ? roots.items[i] : ".",
-                         DATASET_WARNING JOURNAL_WARNING);
+            result = dataset_incomplete(
+                dataset, roots.items[i][0] != '\0' ? roots.items[i] : ".",
+                fault, JOURNAL_REFUSAL);
             break;
         }
     }
     string_array_free(&roots);
+    return result;
 }

@@ -13,6 +13,7 @@
 #include "files_dates.h"
 #include "files_rows.h"
 #include "header_cache.h"
+#include "output_name.h"
 #include "qres/hash.h"
 #include "table_batch.h"
 #include "text_time.h"
@@ -58,6 +59,25 @@ void dataset_warn(const struct qres_dataset *dataset, const char *path,
     if (notice.text[0] != '\0') {
         files_notice(&reporter, notice.text);
     }
+}
+
+int dataset_incomplete(struct qres_dataset *dataset, const char *path,
+                       struct fault *fault, const char *format, ...) {
+    char name[DATASET_PATH_SIZE];
+    const struct qres_file reporter = {.options = dataset->reporter.options,
+                                       .name = name};
+    char cause[sizeof fault->reason];
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(cause, sizeof cause, format, arguments);
+    va_end(arguments);
+    (void)snprintf(name, sizeof name, "%s", path);
+    if (files_incomplete(&reporter, fault, QRES_E_DATA, cause) != QRES_OK) {
+        dataset->reporter.blamed =
+            batch_schema_keep(&dataset->schema.strings, path, strlen(path));
+    }
+    return fault->result;
 }
 
 /* ---- files for a scan --------------------------------------------------- */
@@ -121,40 +141,6 @@ static struct qres_file *open_dataset_file(const struct qres_dataset *dataset,
     return file;
 }
 
-void dataset_report_rewrite(struct qres_dataset *dataset) {
-    size_t number = atomic_load(&dataset->rewritten_file);
-
-    if (number != 0 && !atomic_exchange(&dataset->has_reported_rewrite, true)) {
-        dataset_warn(
-            dataset, dataset->files.items[number - 1].path,
-            "the file has been rewritten; its first %llu rows are read, and "
-            "filters may miss changed values, until you open the table again",
-            (unsigned long long)dataset_member_at(dataset, number - 1)
-                .row_count);
-    }
-}
-
-/* Within an open file, a scan uses only the current statistics. */
-static int check_reopened_file(const struct qres_dataset *dataset, size_t index,
-                               const struct qres_file *file,
-                               struct fault *fault) {
-    const struct dataset_file *own = &dataset->files.items[index];
-    uint64_t row_count = dataset_member_at(dataset, index).row_count;
-    struct fault change = {0};
-
-    if (dataset_check_stamp(file, own->stamp, own, row_count, &change) ==
-        QRES_OK) {
-        return QRES_OK;
-    }
-    if (change.result != QRES_E_DATA ||
-        !dataset_accepts_rewrite(file, own, row_count)) {
-        *fault = change;
-        return fault->result;
-    }
-    atomic_store(&dataset->self->rewritten_file, index + 1);
-    return QRES_OK;
-}
-
 static int reopen_dataset_file(const void *context, uint64_t index,
                                struct qres_file **file, struct fault *fault) {
     const struct qres_dataset *dataset = context;
@@ -171,7 +157,9 @@ static int reopen_dataset_file(const void *context, uint64_t index,
                          "the file has other columns than when it was opened; "
                          "open it again");
     }
-    RETURN_IF_ERROR(check_reopened_file(dataset, (size_t)index, *file, fault));
+    RETURN_IF_ERROR(dataset_check_stamp(
+        *file, own->stamp, own,
+        dataset_member_at(dataset, (size_t)index).row_count, fault));
     dataset_schema_apply(&dataset->schema, &own->columns, *file);
     return QRES_OK;
 }
@@ -191,7 +179,6 @@ int qres_dataset_file(const struct qres_dataset *dataset, uint64_t index,
     files_enter(&locale);
     if (reopen_dataset_file(dataset, index, &found, &fault) == QRES_OK) {
         *file = found;
-        dataset_report_rewrite(dataset->self);
     } else {
         qres_file_close(found);
     }
@@ -357,13 +344,9 @@ static int restore_dataset_file(struct dataset_loader *loader, size_t index) {
                          "open the table again");
     }
     /* Nothing shows whether a rewrite has appended or inserted the rows. */
-    if (count > member->row_count &&
-        dataset_check_stamp(file->open, member->stamp, NULL, 0,
-                            &(struct fault){0}) != QRES_OK) {
-        dataset_warn(dataset, file->path,
-                     "the file has been rewritten with more rows; only the "
-                     "first %llu are read until you open the table again",
-                     (unsigned long long)member->row_count);
+    if (count > member->row_count) {
+        RETURN_IF_ERROR(dataset_check_stamp(file->open, member->stamp, NULL, 0,
+                                            loader->fault));
     }
     dataset->info.row_count -= count - member->row_count;
     for (count -= member->row_count; count != 0;) {
@@ -501,6 +484,7 @@ static int examine_file(struct dataset_loader *loader, size_t index) {
                         &file->open->printer.meanings.known);
     file->is_text = file->open->is_foreign;
     file->is_typed = file->open->printer.source.kind == SOURCE_TYPED;
+    file->lacks_header = !is_alone && dataset_lacks_header(file->open);
     file->may_be_side_file &= !file->is_typed;
     file->time_column = time->count != 0 ? time->columns[0] + 1 : 0;
     file->field_count = file->open->info.field_count;
@@ -584,6 +568,7 @@ static void forget_member(struct dataset_file *file) {
     *file = (struct dataset_file){.path = file->path,
                                   .input = file->input,
                                   .is_listed = file->is_listed,
+                                  .is_skipped = file->is_skipped,
                                   .may_be_side_file = file->may_be_side_file};
 }
 
@@ -658,6 +643,39 @@ static int build_table(struct dataset_loader *loader,
     return QRES_OK;
 }
 
+static int refuse_skipped(struct qres_dataset *dataset, const char *path,
+                          struct fault *fault) {
+    return dataset_incomplete(
+        dataset, path, fault,
+        "holds rows, but a directory skips it by name; %s",
+        dataset_skipped_remedy(path));
+}
+
+/*
+ * Refuses the skipped files that hold rows. Text instead joins the files of a
+ * table, so that the search for repeats can show it to be a copy.
+ */
+static int check_skipped_files(struct qres_dataset *dataset, bool has_table,
+                               struct fault *fault) {
+    for (size_t i = 0; i < dataset->skipped.count; i++) {
+        struct dataset_file *file = &dataset->skipped.items[i];
+        const struct qres_input input = dataset_input_of(file);
+
+        if (!dataset_holds_rows(&input, has_table ? dataset : NULL)) {
+            continue;
+        }
+        if (!has_table || dataset->reporter.options.only_qres != 0 ||
+            path_has_extension(file->path, ".qres " COLUMNAR_EXTENSIONS
+                                           " " PACKED_EXTENSIONS)) {
+            RETURN_IF_ERROR(refuse_skipped(dataset, file->path, fault));
+        } else {
+            RETURN_IF_ERROR(ARRAY_PUSH(&dataset->files, *file));
+            file->path = NULL;
+        }
+    }
+    return QRES_OK;
+}
+
 static int load_dataset(struct qres_dataset *dataset,
                         const struct qres_dataset_plan *plan,
                         const struct dataset_preset *preset,
@@ -669,29 +687,36 @@ static int load_dataset(struct qres_dataset *dataset,
                                     .is_muted = dataset->is_reopened,
                                     .fault = fault};
     struct qres_error date_warning = {0};
+    size_t count;
 
     RETURN_IF_ERROR(build_table(&loader, &date_warning));
     if (dataset->is_reopened) {
-        return QRES_OK;
+        return dataset->schema.is_fixed ? QRES_OK
+                                        : dataset_schema_report(dataset);
+    }
+    count = dataset->files.count;
+    RETURN_IF_ERROR(check_skipped_files(dataset, true, fault));
+    if (dataset->files.count != count) {
+        RETURN_IF_ERROR(build_table(&loader, &date_warning));
     }
     RETURN_IF_ERROR(dataset_find_repeats(
-        dataset, dataset->schema.names.count - (plan->filename != NULL)));
-    for (size_t i = 0; i < dataset->files.count; i++) {
-        const struct dataset_file *file = &dataset->files.items[i];
+        dataset, dataset->schema.names.count - (plan->filename != NULL),
+        fault));
+    for (size_t i = count; i < dataset->files.count; i++) {
+        struct dataset_file *file = &dataset->files.items[i];
 
-        RETURN_IF_ERROR(file->is_dropped
-                            ? string_array_add(&dataset->copies, file->path)
-                            : QRES_OK);
+        if (!file->is_dropped) {
+            file->is_dropped = true;
+            RETURN_IF_ERROR(refuse_skipped(dataset, file->path, fault));
+        }
     }
-    dataset_find_side_files(dataset);
-    dataset->skips_repeats = dataset_drop_files(dataset) != 0;
-    if (dataset->skips_repeats) {
+    RETURN_IF_ERROR(dataset_find_other_tables(dataset, fault));
+    if (dataset_drop_files(dataset) != 0) {
         RETURN_IF_ERROR(build_table(&loader, &date_warning));
     }
     dataset->is_date_order_doubtful = date_warning.text[0] != '\0';
     dataset_warn(dataset, dataset->reporter.name, "%s", date_warning.text);
-    dataset_schema_report(dataset);
-    return QRES_OK;
+    return dataset_schema_report(dataset);
 }
 
 static int keep_dataset_options(struct qres_dataset *dataset,
@@ -759,7 +784,8 @@ struct dataset_preset dataset_preset_of(const struct qres_dataset *dataset) {
                                    dataset->date_order,
                                    dataset->root,
                                    dataset->directory,
-                                   NULL};
+                                   NULL,
+                                   dataset->refusals.items};
 }
 
 static int adopt_preset(struct qres_dataset *dataset,
@@ -774,6 +800,8 @@ static int adopt_preset(struct qres_dataset *dataset,
     for (uint64_t i = 0; i < preset->field_count; i++) {
         RETURN_IF_ERROR(dataset_schema_append(
             &dataset->schema, &preset->fields[i], &preset->types[i]));
+        RETURN_IF_ERROR(dataset_add_refusal(
+            dataset, preset->refusals != NULL ? preset->refusals[i] : NULL));
     }
     return QRES_OK;
 }
@@ -830,8 +858,9 @@ static int make_dataset(struct qres_dataset **dataset,
     }
     files_enter(&locale);
     result = list_dataset(made, plan, preset, &fault);
-    if (result == QRES_OK && !only_lists) {
-        result = load_dataset(made, plan, preset, &fault);
+    if (result == QRES_OK) {
+        result = only_lists ? check_skipped_files(made, false, &fault)
+                            : load_dataset(made, plan, preset, &fault);
     }
     files_leave(&locale);
     if (fault_code(&fault, result) != QRES_OK) {
@@ -921,7 +950,12 @@ void qres_dataset_close(struct qres_dataset *dataset) {
     for (size_t i = 0; i < dataset->files.count; i++) {
         free(dataset->files.items[i].path);
     }
+    for (size_t i = 0; i < dataset->skipped.count; i++) {
+        free(dataset->skipped.items[i].path);
+    }
     ARRAY_FREE(&dataset->files);
+    ARRAY_FREE(&dataset->skipped);
+    ARRAY_FREE(&dataset->refusals);
     string_array_free(&dataset->copies);
     free(dataset->reporter.name);
     dataset_schema_free(&dataset->schema);

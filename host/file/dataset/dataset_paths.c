@@ -16,18 +16,14 @@
 #include "output_name.h"
 
 #define PATTERN_SIZE  8192
-#define SERIES_REMEDY "read rows with tags with `qres query` or qres.read_dask"
+#define SERIES_REMEDY "read the stream with `qres query` or qres.read_dask"
 
 struct path_lister {
     struct qres_dataset *dataset;
     const struct qres_dataset_plan *plan;
     enum dataset_origin origin; /* of the current input, like the flags */
     bool has_series;            /* a stream's series were skipped */
-    bool has_tagged_rows;       /* those of the input itself contain rows */
-    bool has_warned;
-    struct string_array skipped;   /* entries of that kind that may hold rows */
-    struct string_array log_paths; /* of local Delta Lake and Iceberg tables */
-    ARRAY(struct qres_input) logs;
+    bool is_reported;           /* as incomplete, because of a stream */
     struct fault *fault;
 };
 
@@ -178,34 +174,33 @@ static int exclude_ancestors(struct directory_walk *walk, const char *root) {
     return result < 0 ? result : QRES_OK;
 }
 
-/* add_listing reports the series of a stream that was asked for by name. */
-static bool skips_subdirectory(struct path_lister *lister, const char *path,
-                               const char *remote_file, bool is_in_root,
-                               bool is_in_stream) {
-    bool is_series = dataset_holds_series(path, remote_file);
-
-    lister->has_series |= is_series;
-    lister->has_tagged_rows |=
-        is_series && is_in_root && dataset_has_tagged_rows(path, remote_file);
-    if (is_series ? is_in_root : !is_in_stream) {
-        return is_series || dataset_skips_directory(path, lister->origin);
-    }
-    if (!lister->has_warned) {
-        dataset_warn(
-            lister->dataset, path,
-            "skipped, like all directories within a recorder's streams; %s",
-            is_series ? SERIES_REMEDY : "name it to read it");
-    }
-    lister->has_warned = true;
-    return true;
+static int refuse_lake(const struct path_lister *lister, const char *reason) {
+    return reason != NULL ? fault_set(lister->fault, QRES_E_DATA, "%s", reason)
+                          : QRES_OK;
 }
 
-static int note_skipped_directory(struct path_lister *lister, const char *path,
-                                  size_t parent_size) {
-    return dataset_classify(path, parent_size) == DATASET_SKIPPED &&
-                   dataset_may_hold_rows(path)
-               ? string_array_add(&lister->skipped, path)
-               : QRES_OK;
+/* Returns 1 if a directory is entered, 0 if it is skipped, or an error. */
+static int enters_subdirectory(struct path_lister *lister, const char *path,
+                               const char *remote_file, bool is_in_stream) {
+    const char *cause = NULL;
+
+    if (dataset_holds_series(path, remote_file)) {
+        lister->has_series = true;
+        if (dataset_has_tagged_rows(path, remote_file)) {
+            cause = "the rows with tags would be missing; " SERIES_REMEDY;
+        }
+    } else if (is_in_stream) {
+        cause = "a recorder ignores this directory within its stream; move it, "
+                "or name it to read it";
+    } else {
+        return !dataset_skips_directory(path, DATASET_HIDDEN);
+    }
+    if (cause == NULL || lister->is_reported) {
+        return 0;
+    }
+    lister->is_reported = true;
+    return dataset_incomplete(lister->dataset, path, lister->fault, "%s",
+                              cause);
 }
 
 static int list_subdirectories(struct path_lister *lister,
@@ -215,6 +210,10 @@ static int list_subdirectories(struct path_lister *lister,
 
     RETURN_IF_ERROR(authorize_path(lister, path[0] != '\0' ? path : "./"));
     result = path_match(path, "*/", &found);
+    if (result == QRES_OK && found.count != 0 &&
+        lister->origin != DATASET_PATTERN) {
+        result = refuse_lake(lister, lake_check_directory(path));
+    }
     for (size_t i = 0; result == QRES_OK && i < found.count; i++) {
         char *below = found.items[i];
         char *slash = below + strlen(below) - 1;
@@ -224,15 +223,9 @@ static int list_subdirectories(struct path_lister *lister,
         if (*slash != '/') {
             continue;
         }
-        if (lister->origin != DATASET_PATTERN &&
-            lake_list_logs(below, &lister->log_paths) == QRES_E_MEMORY) {
-            result = QRES_E_MEMORY;
-            break;
-        }
-        if (skips_subdirectory(lister, below, NULL,
-                               path == walk->found.items[0],
-                               dataset_is_in_stream(below))) {
-            result = note_skipped_directory(lister, below, name_offset(below));
+        result = enters_subdirectory(lister, below, NULL,
+                                     dataset_is_in_stream(below));
+        if (result != 1) {
             continue;
         }
         *slash = '\0';
@@ -283,12 +276,12 @@ int dataset_list_directories(const char *root, struct string_array *found,
     struct path_lister lister = {.dataset = calloc(1, sizeof *lister.dataset),
                                  .plan = &(struct qres_dataset_plan){0},
                                  .origin = DATASET_PATTERN,
+                                 .is_reported = true,
                                  .fault = fault};
     int result =
         lister.dataset != NULL ? string_array_add(found, root) : QRES_E_MEMORY;
 
     result = result == QRES_OK ? descend_into(&lister, found) : result;
-    string_array_free(&lister.skipped);
     free(lister.dataset);
     return result;
 }
@@ -379,76 +372,57 @@ static size_t common_prefix_size(const char *a, const char *b) {
 }
 
 /* The bytes of a file's path that belong to the root of its listing. */
-static size_t given_root_size(const struct qres_input *input) {
-    size_t size = common_prefix_size(input->path, input->listed_in);
+static size_t listed_root_size(const char *path, const char *place) {
+    size_t size = common_prefix_size(path, place);
 
-    return size + (input->path[size] == '/');
+    if (place[size] == '\0' && path[size] == '/') {
+        return size + 1;
+    }
+    while (size != 0 && path[size - 1] != '/') {
+        size--;
+    }
+    return size;
 }
 
-/* Notes the directory that hides a file which may hold rows. */
-static int note_unreached_file(struct path_lister *lister,
-                               const struct qres_input *input) {
-    struct string_array *skipped = &lister->skipped;
-    size_t size = given_root_size(input);
-    char path[DATASET_PATH_SIZE];
-
-    if (lister->origin == DATASET_PATTERN ||
-        dataset_classify(input->path, size) != DATASET_SKIPPED) {
-        return QRES_OK;
-    }
-    for (size_t at = size; input->path[at] != '\0'; at++) {
-        (void)snprintf(path, sizeof path, "%.*s", (int)at + 1, input->path);
-        if (input->path[at] == '/' &&
-            dataset_classify(path, size) == DATASET_SKIPPED) {
-            return skipped->count != 0 &&
-                           strcmp(skipped->items[skipped->count - 1], path) == 0
-                       ? QRES_OK
-                       : string_array_add(skipped, path);
-        }
-    }
-    return QRES_OK;
-}
-
-/* Whether a local listing would have reached the file. */
-static bool is_reachable(struct path_lister *lister,
-                         const struct qres_input *input,
-                         const struct name_table *streams) {
+/* Adds a file if a local listing would have reached it. */
+static int add_given_file(struct path_lister *lister,
+                          const struct qres_input *input,
+                          const struct name_table *streams) {
     const char *path = input->path;
-    size_t root_size = given_root_size(input);
-    struct qres_cell parent = {(const uint8_t *)path, root_size};
+    struct qres_cell parent = {(const uint8_t *)path,
+                               listed_root_size(path, input->listed_in)};
     char directory[DATASET_PATH_SIZE];
 
-    for (size_t at = root_size; path[at] != '\0'; at++) {
+    for (size_t at = parent.size; path[at] != '\0'; at++) {
+        int result;
+
         if (path[at] == '.' && at != 0 && path[at - 1] == '/') {
-            return false;
+            return QRES_OK;
         }
-        if (path[at] == '/') {
-            (void)snprintf(directory, sizeof directory, "%.*s/", (int)at, path);
-            if (skips_subdirectory(
-                    lister, directory, path + at + 1, parent.size == root_size,
-                    name_table_find(streams, parent) != NAME_NONE &&
-                        dataset_is_plain_directory(directory))) {
-                return false;
-            }
-            parent.size = at + 1;
+        if (path[at] != '/') {
+            continue;
         }
+        if (strchr(path + at + 1, '/') == NULL) {
+            RETURN_IF_ERROR(refuse_lake(lister, lake_check_name(path)));
+        }
+        (void)snprintf(directory, sizeof directory, "%.*s/", (int)at, path);
+        result =
+            enters_subdirectory(lister, directory, path + at + 1,
+                                name_table_find(streams, parent) != NAME_NONE &&
+                                    dataset_is_plain_directory(directory));
+        if (result != 1) {
+            return result;
+        }
+        parent.size = at + 1;
     }
-    return path[recorded_name_size(path)] == '\0';
-}
-
-/* Whether the file belongs to the log of a table that is not skipped. */
-static bool is_given_log(const struct qres_input *input) {
-    char root[DATASET_PATH_SIZE];
-    size_t size = given_root_size(input);
-
-    if (!lake_is_log(input->path)) {
-        return false;
+    if (path[recorded_name_size(path)] == '\0') {
+        return add_table_path(lister, input);
     }
-    (void)snprintf(root, sizeof root, "%.*s", (int)name_offset(input->path),
-                   input->path);
-    root[name_offset(root)] = '\0';
-    return size <= strlen(root) &&
-           dataset_classify(root, size) == DATASET_TABLE;
+    return input->size == 0
+               ? QRES_OK
+               : dataset_incomplete(lister->dataset, path, lister->fault,
+                                    "only a local write-ahead log can be read; "
+                                    "download it with its .qres file");
 }
 
 /* Adds the inputs from `*next` on that belong to one listing. */
@@ -472,12 +446,7 @@ static int add_given_listing(struct path_lister *lister, uint64_t *next) {
         }
     }
     for (uint64_t i = first; i < *next && result == QRES_OK; i++) {
-        result = is_reachable(lister, &inputs[i], &streams)
-                     ? add_table_path(lister, &inputs[i])
-                     : note_unreached_file(lister, &inputs[i]);
-        if (result == QRES_OK && is_given_log(&inputs[i])) {
-            result = ARRAY_PUSH(&lister->logs, inputs[i]);
-        }
+        result = add_given_file(lister, &inputs[i], &streams);
     }
     name_table_free(&streams);
     return result;
@@ -490,40 +459,42 @@ static int compare_table_paths(const void *a, const void *b) {
                                  ((const struct dataset_file *)b)->path);
 }
 
-/* Drops the files from `first` on that are not to be read. */
-static int select_files(struct qres_dataset *dataset, size_t first,
-                        enum dataset_origin origin,
-                        struct dataset_omissions *omissions) {
-    struct dataset_file *files = dataset->files.items + first;
-    size_t count = dataset->files.count - first;
-    const char **paths = calloc(count + 1, sizeof *paths);
-    bool *is_read = calloc(count + 1, sizeof *is_read);
-    const struct dataset_listing listing = {paths,
-                                            count,
-                                            origin,
-                                            !dataset_is_local(&files->input),
-                                            dataset->reporter.options.prior,
-                                            &dataset->copies};
-    int result = paths != NULL && is_read != NULL ? QRES_OK : QRES_E_MEMORY;
+/* Of the files from `first` on, leaves those that are read. */
+static int select_files(struct path_lister *lister, const char *place,
+                        size_t first) {
+    struct qres_dataset *dataset = lister->dataset;
+    struct dataset_file *files = dataset->files.items;
+    size_t count = dataset->files.count;
+    const char *checked = NULL; /* the latest Parquet file */
 
-    if (origin != DATASET_LIST) {
-        qsort(files, count, sizeof *files, compare_table_paths);
-    }
-    for (size_t i = 0; i < count && result == QRES_OK; i++) {
-        paths[i] = files[i].path;
-    }
-    if (result == QRES_OK) {
-        result = dataset_select(&listing, is_read, omissions);
-    }
-    for (size_t i = 0; i < count && result == QRES_OK; i++) {
+    qsort(files + first, count - first, sizeof *files, compare_table_paths);
+    for (size_t i = first; i < count; i++) {
+        const char *path = files[i].path;
+
+        if (dataset_is_local(&files[i].input) &&
+            path_has_extension(path, ".parquet") &&
+            (checked == NULL || name_offset(checked) != name_offset(path) ||
+             strncmp(checked, path, name_offset(path)) != 0)) {
+            RETURN_IF_ERROR(refuse_lake(lister, lake_check_file(path)));
+            checked = path;
+        }
         files[i].is_dropped =
-            !is_read[i] || (origin != DATASET_LIST && i != 0 &&
-                            strcmp(paths[i - 1], paths[i]) == 0);
+            i != first && strcmp(files[i - 1].path, path) == 0;
+        files[i].is_skipped =
+            lister->origin != DATASET_PATTERN &&
+            dataset_classify(path, listed_root_size(path, place)) ==
+                DATASET_SKIPPED;
+    }
+    RETURN_IF_ERROR(
+        dataset_select(dataset, first, lister->origin, lister->fault));
+    for (size_t i = first; i < count; i++) {
+        if (files[i].is_skipped && !files[i].is_dropped) {
+            RETURN_IF_ERROR(ARRAY_PUSH(&dataset->skipped, files[i]));
+            files[i] = (struct dataset_file){.is_dropped = true};
+        }
     }
     (void)dataset_drop_files(dataset);
-    free((void *)paths);
-    free(is_read);
-    return result;
+    return QRES_OK;
 }
 
 /* A pattern that ends in ** stands for directories. */
@@ -535,101 +506,23 @@ static bool ends_at_stars(const char *pattern) {
            (size == 2 || platform_is_separator(pattern[size - 3]));
 }
 
-/* Notes the files from `first` on that may hold rows despite their names. */
-static int note_skipped_files(struct path_lister *lister, size_t first) {
-    for (size_t i = first; i < lister->dataset->files.count; i++) {
-        const struct dataset_file *file = &lister->dataset->files.items[i];
-
-        if (dataset_classify(file->path, name_offset(file->path)) ==
-                DATASET_SKIPPED &&
-            (dataset_is_local(&file->input) ? dataset_may_hold_rows(file->path)
-                                            : file->input.size != 0)) {
-            RETURN_IF_ERROR(string_array_add(&lister->skipped, file->path));
-        }
-    }
-    return QRES_OK;
-}
-
-static int judge_lakes(struct path_lister *lister, const char *place,
-                       struct lake_listing *listing) {
-    struct qres_dataset *dataset = lister->dataset;
-    struct lake_verdict verdict;
-    int result;
-
-    while ((result = lake_check_next(listing, &verdict)) == 1) {
-        const char *root = verdict.root[0] != '\0' ? verdict.root : place;
-
-        if (verdict.is_refused) {
-            dataset->reporter.blamed =
-                batch_schema_keep(&dataset->schema.strings, root, strlen(root));
-            return fault_set(lister->fault, QRES_E_DATA, "%s", verdict.text);
-        }
-        dataset_warn(dataset, root, DATASET_WARNING "%s", verdict.text);
-    }
-    return result;
-}
-
-/* The files from `first` on may belong to Delta Lake or Iceberg tables. */
-static int check_lakes(struct path_lister *lister, const char *place,
-                       size_t first) {
-    size_t count = lister->dataset->files.count - first;
-    const char **paths;
-    int result;
-
-    for (size_t i = 0; i < lister->log_paths.count; i++) {
-        const struct qres_input log = {.path = lister->log_paths.items[i]};
-
-        RETURN_IF_ERROR(authorize_path(lister, log.path));
-        RETURN_IF_ERROR(ARRAY_PUSH(&lister->logs, log));
-    }
-    paths = calloc(count + 1, sizeof *paths);
-    if (paths == NULL) {
-        return QRES_E_MEMORY;
-    }
-    for (size_t i = 0; i < count; i++) {
-        paths[i] = lister->dataset->files.items[first + i].path;
-    }
-    result = judge_lakes(lister, place,
-                         &(struct lake_listing){.logs = lister->logs.items,
-                                                .log_count = lister->logs.count,
-                                                .paths = paths,
-                                                .path_count = count});
-    free((void *)paths);
-    return result;
-}
-
-/* Warns about the omissions of a listing, or fails if it has no table. */
-static int report_listing(struct path_lister *lister, const char *place,
-                          const struct dataset_omissions *omissions,
-                          bool is_empty) {
+static int refuse_empty_listing(const struct path_lister *lister,
+                                size_t first_skipped) {
     const struct qres_dataset *dataset = lister->dataset;
-    char by_name[DATASET_WARNING_SIZE];
-    const char *const skipped[] = {omissions->skipped, by_name};
+    const char *path;
 
-    dataset_describe_skipped(&lister->skipped, by_name);
-    if (is_empty && lister->has_series) {
+    if (lister->has_series) {
         return fault_set(lister->fault, QRES_E_FOUND,
                          "found only a recorder's series; " SERIES_REMEDY);
     }
-    if (is_empty) {
+    if (first_skipped == dataset->skipped.count) {
         return fault_set(lister->fault, QRES_E_FOUND,
-                         "no matching files found; %s",
-                         skipped[0][0] != '\0'   ? skipped[0]
-                         : skipped[1][0] != '\0' ? skipped[1]
-                                                 : "check the path");
+                         "no matching files found; check the path");
     }
-    if (lister->has_tagged_rows) {
-        dataset_warn(dataset, place,
-                     "skipped the rows with tags; `qres query` reads the "
-                     "whole stream");
-    }
-    for (size_t i = 0; i < sizeof skipped / sizeof *skipped; i++) {
-        if (skipped[i][0] != '\0') {
-            dataset_warn(dataset, place, DATASET_WARNING "%s", skipped[i]);
-        }
-    }
-    dataset_warn(dataset, place, "%s", omissions->copies);
-    return QRES_OK;
+    path = dataset->skipped.items[first_skipped].path;
+    return fault_set(lister->fault, QRES_E_FOUND,
+                     "no matching files found, only such as %.40s; %s",
+                     path + name_offset(path), dataset_skipped_remedy(path));
 }
 
 static int add_listing(struct path_lister *lister, const char *place,
@@ -639,30 +532,30 @@ static int add_listing(struct path_lister *lister, const char *place,
     bool is_directory = input->listed_in != NULL
                             ? strncmp(input->path, place, strlen(place)) == 0
                             : names_directory(place);
-    struct dataset_omissions omissions = {0};
+    size_t first_skipped = dataset->skipped.count;
     size_t first = dataset->files.count;
 
     lister->origin = !is_directory && !ends_at_stars(place) ? DATASET_PATTERN
                      : dataset->reporter.options.only_qres != 0
                          ? DATASET_DIRECTORY
                          : DATASET_DIRECTORY_TEXT;
-    lister->has_series = lister->has_tagged_rows = lister->has_warned = false;
+    lister->has_series = lister->is_reported = false;
     if (input->listed_in != NULL) {
         RETURN_IF_ERROR(add_given_listing(lister, next));
     } else {
         ++*next;
         RETURN_IF_ERROR(expand_place(lister, place, is_directory));
     }
-    if (lister->origin != DATASET_PATTERN) {
-        RETURN_IF_ERROR(check_lakes(lister, place, first));
-        RETURN_IF_ERROR(note_skipped_files(lister, first));
-    }
     if (dataset->files.count != first) {
-        RETURN_IF_ERROR(
-            select_files(dataset, first, lister->origin, &omissions));
+        RETURN_IF_ERROR(select_files(lister, place, first));
     }
-    return report_listing(lister, place, &omissions,
-                          dataset->files.count == first);
+    /* A caller that unpacks an archive lists the unread members afterwards. */
+    if (dataset->files.count != first ||
+        (input->listed_in != NULL && first != 0 &&
+         dataset->skipped.count != first_skipped)) {
+        return QRES_OK;
+    }
+    return refuse_empty_listing(lister, first_skipped);
 }
 
 /* A shell pattern names write-ahead logs along with their files. */
@@ -698,40 +591,28 @@ const char *dataset_place(const struct qres_input *input) {
     return input->listed_in != NULL ? input->listed_in : input->path;
 }
 
-/* A failed copy leaves such a file. Opening reports an empty .qres file. */
-static void warn_of_empty_files(const struct qres_dataset *dataset) {
-    for (size_t i = 0; i < dataset->files.count; i++) {
-        const struct dataset_file *file = &dataset->files.items[i];
-        struct platform_status status = {.size = file->input.size};
-
-        if (!path_has_extension(file->path, ".qres") &&
-            (dataset_is_local(&file->input)
-                 ? platform_stat(file->path, &status) == 0 &&
-                       status.kind == PLATFORM_REGULAR
-                 : file->is_listed) &&
-            status.size == 0) {
-            dataset_warn(dataset, file->path, "the file is empty");
-        }
-    }
-}
-
 /* Only a query applies tombstones and merges the versions of a row. */
-static void warn_of_segments(const struct qres_dataset *dataset) {
+static int check_segments(struct qres_dataset *dataset, struct fault *fault) {
+    static const char cause[] = "a recorder's segments can contain deleted and "
+                                "replaced rows; " SERIES_REMEDY;
+
     for (size_t i = 0; i < dataset->files.count; i++) {
-        if (dataset_is_segment(dataset->files.items[i].path)) {
-            dataset_warn(dataset, dataset->files.items[i].path,
-                         "a recorder's segments can contain deleted and "
-                         "replaced rows; " SERIES_REMEDY);
-            return;
+        const char *path = dataset->files.items[i].path;
+
+        if (dataset_is_segment(path)) {
+            dataset->reporter.blamed = path;
+            return dataset->files.count > 1
+                       ? fault_set(fault, QRES_E_DATA, "%s", cause)
+                       : dataset_incomplete(dataset, path, fault, "%s", cause);
         }
     }
+    return QRES_OK;
 }
 
 int dataset_list(struct qres_dataset *dataset,
                  const struct qres_dataset_plan *plan, struct fault *fault) {
     struct path_lister lister = {
         .dataset = dataset, .plan = plan, .fault = fault};
-    struct dataset_omissions omissions = {0};
 
     for (uint64_t next = 0; next < plan->input_count;) {
         const struct qres_input *input = &plan->inputs[next];
@@ -741,12 +622,7 @@ int dataset_list(struct qres_dataset *dataset,
         if (!dataset->is_reopened &&
             (input->listed_in != NULL ||
              (dataset_is_local(input) && !dataset_is_single(input->path)))) {
-            int result = add_listing(&lister, dataset_place(input), &next);
-
-            string_array_free(&lister.skipped);
-            string_array_free(&lister.log_paths);
-            ARRAY_FREE(&lister.logs);
-            RETURN_IF_ERROR(result);
+            RETURN_IF_ERROR(add_listing(&lister, dataset_place(input), &next));
         } else if (!is_redundant_log(plan, &plan->inputs[next++])) {
             RETURN_IF_ERROR(add_table_path(&lister, input));
         }
@@ -761,11 +637,9 @@ int dataset_list(struct qres_dataset *dataset,
         narrow_root(dataset->root, dataset_place(&plan->inputs[i]));
     }
     if (plan->input_count > 1) {
-        RETURN_IF_ERROR(select_files(dataset, 0, DATASET_LIST, &omissions));
+        RETURN_IF_ERROR(dataset_select(dataset, 0, DATASET_LIST, fault));
+        (void)dataset_drop_files(dataset);
     }
-    dataset_warn(dataset, "dataset", "%s", omissions.copies);
-    warn_of_empty_files(dataset);
-    warn_of_segments(dataset);
-    dataset_warn_of_journals(dataset);
-    return QRES_OK;
+    RETURN_IF_ERROR(check_segments(dataset, fault));
+    return dataset_check_journals(dataset, fault);
 }

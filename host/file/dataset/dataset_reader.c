@@ -307,7 +307,10 @@ static bool reaches_known_end(struct qres_rows *rows,
     uint32_t time = find_summarized_time(rows->file, known);
     struct qres_statistics now;
 
-    if (time == COLUMN_NONE || !decode_part(rows, part, fault)) {
+    if (time == COLUMN_NONE) {
+        return true; /* without timestamps, a merge only appends */
+    }
+    if (!decode_part(rows, part, fault)) {
         return false;
     }
     now = measure_decoded(rows, time, &known->summaries[time].type);
@@ -358,38 +361,6 @@ int dataset_check_stamp(const struct qres_file *file,
                : fault_set(fault, QRES_E_DATA,
                            "the file has changed since the table was opened; "
                            "open the table again");
-}
-
-bool dataset_accepts_rewrite(const struct qres_file *file,
-                             const struct dataset_file *known,
-                             uint64_t row_count) {
-    const struct group_index *index = &file->printer.index;
-    struct qres_rows *rows = NULL;
-    struct fault fault = {0};
-    bool accepts = false;
-
-    if (file->is_foreign || file->info.row_count < row_count) {
-        return false;
-    }
-    if (file->info.row_count == row_count ||
-        find_summarized_time(file, known) == COLUMN_NONE) {
-        return true;
-    }
-    (void)fault_code(&fault, files_rows_open(file, NULL, false, &rows, &fault));
-    for (size_t i = 0;
-         !accepts && fault.result == QRES_OK && i < index->places.count &&
-         index->places.items[i].first_row < row_count;
-         i++) {
-        const struct group_place *place = &index->places.items[i];
-        uint64_t rest = row_count - place->first_row;
-        const struct qres_row_group part = {
-            0, place->first_row,
-            rest < place->group.row_count ? rest : place->group.row_count};
-
-        accepts = reaches_known_end(rows, &part, known, &fault);
-    }
-    qres_rows_close(rows);
-    return accepts;
 }
 
 /* ---- row groups --------------------------------------------------------- */

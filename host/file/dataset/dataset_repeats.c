@@ -11,7 +11,11 @@
 #include "file_dataset_private.h"
 #include "appender_copy.h"
 
-#define REPEAT_HEAD_ROWS 32 /* two sensors may well agree in fewer */
+/*
+ * Two sensors may well agree in fewer rows, or throughout a night. The second
+ * half therefore consists of rows whose readings have changed.
+ */
+#define REPEAT_HEAD_ROWS 32
 
 /* Partition keys count as labels, like timestamps. */
 enum row_part { ROW_LABELS = 1, ROW_READINGS, ROW_WHOLE };
@@ -25,9 +29,11 @@ struct row_run {
 struct text_rows {
     struct row_run whole;
     struct row_run seen; /* in a .qres file, since the first row of the text */
-    uint64_t readings;   /* the hash of the first row without its times */
-    bool varies;         /* a later row has other readings */
-    uint32_t unseen;     /* a bit for each head row that no .qres file had */
+    uint64_t readings;   /* the hash of the latest row without its times */
+    bool varies;         /* two rows have different readings */
+    bool is_held_lossy;  /* so `holder` has only equal timestamps */
+    unsigned head_count;
+    uint32_t unseen; /* a bit for each head row that no .qres file had */
     struct dataset_file *file;
     const char *holder; /* the .qres file that has at least a head row */
 };
@@ -48,6 +54,7 @@ struct repeat_search {
     ARRAY(struct head_row) heads;
     ARRAY(struct text_rows *) active; /* those with a run in `seen` */
     ARRAY(struct text_rows *) found;  /* whole, in the current .qres file */
+    bool is_lossy;                    /* that file */
     struct qres_scan *rows;
     struct qres_scan *in_range;
 };
@@ -97,18 +104,22 @@ static bool next_repeat_batch(struct qres_scan *scan,
 static int add_text_row(struct repeat_search *search, struct text_rows *text,
                         const struct qres_batch *batch, uint64_t row) {
     struct head_row head = {hash_batch_row(search, batch, row, ROW_WHOLE),
-                            search->texts.count, (unsigned)text->whole.count};
+                            search->texts.count, text->head_count};
+    bool changes;
 
-    if (text->whole.count == 0) {
-        text->readings = hash_batch_row(search, batch, row, ROW_READINGS);
-    }
-    text->varies =
-        text->varies ||
-        text->readings != hash_batch_row(search, batch, row, ROW_READINGS);
     extend_row_run(&text->whole, head.hash);
-    if (text->whole.count > REPEAT_HEAD_ROWS) {
+    if (text->head_count == REPEAT_HEAD_ROWS) {
         return QRES_OK;
     }
+    changes =
+        text->readings != hash_batch_row(search, batch, row, ROW_READINGS);
+    if (changes) {
+        text->readings = hash_batch_row(search, batch, row, ROW_READINGS);
+        text->varies = text->head_count != 0;
+    } else if (text->head_count >= REPEAT_HEAD_ROWS / 2) {
+        return QRES_OK;
+    }
+    text->head_count++;
     text->unseen |= UINT32_C(1) << head.row;
     RETURN_IF_ERROR(ARRAY_PUSH(&search->heads, head));
     head.hash = hash_batch_row(search, batch, row, ROW_LABELS);
@@ -165,7 +176,10 @@ static void match_head_rows(struct repeat_search *search, uint64_t hash,
          head++) {
         struct text_rows *text = &search->texts.items[head->text];
 
-        text->holder = text->unseen != 0 ? path : text->holder;
+        if (text->unseen != 0) {
+            text->holder = path;
+            text->is_held_lossy = search->is_lossy;
+        }
         text->unseen &= ~(UINT32_C(1) << head->row);
         if (head->row == 0 && text->seen.count == 0 &&
             !text->file->is_dropped &&
@@ -196,7 +210,6 @@ static void match_stored_row(struct repeat_search *search, uint64_t hash,
     }
     if (equal != NULL) {
         equal->file->is_dropped = true;
-        equal->holder = path;
         search->found.items[search->found.count++] = equal;
     }
 }
@@ -217,17 +230,13 @@ static void keep_constant_texts(struct repeat_search *search) {
 static bool is_lossy_member(const struct qres_dataset *dataset,
                             const struct dataset_file *member) {
     struct qres_file *file;
-    double bounds[QRES_COLUMNS_MAX] = {0};
-    bool is_lossy = false;
+    bool is_lossy;
 
     if (qres_dataset_file(dataset, (uint64_t)(member - dataset->files.items),
                           &file, NULL) != QRES_OK) {
         return false;
     }
-    (void)files_read_bounds(file, bounds, NULL);
-    for (uint32_t i = 0; i < file->info.field_count; i++) {
-        is_lossy |= bounds[i] > 0;
-    }
+    is_lossy = dataset_is_lossy(file);
     qres_file_close(file);
     return is_lossy;
 }
@@ -241,8 +250,9 @@ static void match_stored_file(struct repeat_search *search,
     if (!next_repeat_batch(search->in_range, &batch)) {
         return;
     }
-    /* Equal timestamps justify a warning, but never match a whole text. */
-    part = is_lossy_member(search->dataset, file) ? ROW_LABELS : ROW_WHOLE;
+    /* Equal timestamps raise a doubt, but never match a whole text. */
+    search->is_lossy = is_lossy_member(search->dataset, file);
+    part = search->is_lossy ? ROW_LABELS : ROW_WHOLE;
     qres_scan_seek(search->rows, file->first_group, file->end_group);
     while (next_repeat_batch(search->rows, &batch)) {
         for (uint64_t row = 0; row < batch->row_count; row++) {
@@ -298,31 +308,33 @@ static int search_repeats(struct repeat_search *search,
     return QRES_OK;
 }
 
-static void report_repeats(const struct repeat_search *search,
-                           bool are_dropped) {
-    const struct text_rows *first = NULL;
-    size_t count = 0;
-
+/* Drops the texts that may be copies, if the caller accepts a partial table. */
+static int refuse_repeats(const struct repeat_search *search,
+                          struct fault *fault) {
     for (size_t i = 0; i < search->texts.count; i++) {
         const struct text_rows *text = &search->texts.items[i];
+        struct dataset_file *file = text->file;
 
-        if (text->unseen == 0 && text->file->is_dropped == are_dropped) {
-            first = first == NULL ? text : first;
-            count++;
+        if (file->is_dropped) {
+            RETURN_IF_ERROR(
+                string_array_add(&search->dataset->copies, file->path));
+            search->dataset->skips_repeats = true;
+        } else if (text->unseen == 0 &&
+                   (are_in_one_branch(file->path, text->holder) ||
+                    (text->varies && !text->is_held_lossy))) {
+            file->is_dropped = true;
+            RETURN_IF_ERROR(dataset_incomplete(
+                search->dataset, file->path, fault,
+                "%.60s seems to have its first rows too; remove the copy, or "
+                "choose the files with a list or a pattern such as *.qres",
+                text->holder));
         }
     }
-    if (first != NULL) {
-        dataset_warn(search->dataset, first->file->path,
-                     "%s is also in %.150s, so %s (%zu such file%s); choose "
-                     "the files with a list or a pattern such as *.qres",
-                     are_dropped ? "every row" : "its start", first->holder,
-                     are_dropped ? "it is skipped"
-                                 : "rows may be returned twice",
-                     count, count == 1 ? "" : "s");
-    }
+    return QRES_OK;
 }
 
-int dataset_find_repeats(struct qres_dataset *dataset, uint32_t field_count) {
+int dataset_find_repeats(struct qres_dataset *dataset, uint32_t field_count,
+                         struct fault *fault) {
     const struct qres_options options = dataset->reporter.options;
     const struct progress progress = {options.progress, options.context};
     struct repeat_search search = {.dataset = dataset,
@@ -353,8 +365,7 @@ int dataset_find_repeats(struct qres_dataset *dataset, uint32_t field_count) {
     dataset->reporter.options = options;
     /* The caller's own scans must still report a doubtful encoding. */
     atomic_store(&dataset->reporter.claims_warning, false);
-    report_repeats(&search, true);
-    report_repeats(&search, false);
+    result = result == QRES_OK ? refuse_repeats(&search, fault) : result;
     ARRAY_FREE(&search.texts);
     ARRAY_FREE(&search.heads);
     ARRAY_FREE(&search.active);

@@ -104,6 +104,34 @@ static int limit_scan_rows(struct qres_scan *scan,
     return QRES_OK;
 }
 
+/* A test for null does not depend on what the values mean. */
+static bool needs_values(const struct scan_plan *plan, uint32_t column) {
+    bool is_needed = column < plan->output_count;
+
+    for (size_t i = 0; i < plan->filter_count; i++) {
+        is_needed |= plan->filters[i].column == column &&
+                     plan->filters[i].filter.comparison < QRES_IS_NULL;
+    }
+    return is_needed;
+}
+
+/* A query without rows only describes its columns. */
+static int check_refusals(const struct qres_scan *scan, struct fault *fault) {
+    const struct scan_plan *plan = &scan->groups.plan;
+    const struct qres_dataset *dataset = scan->dataset;
+
+    for (uint32_t i = 0; scan->end_group != 0 && i < plan->column_count; i++) {
+        uint32_t field = plan->columns[i].field;
+
+        if (field < dataset->refusals.count &&
+            dataset->refusals.items[field] != NULL && needs_values(plan, i)) {
+            return fault_set(fault, QRES_E_DATA, "%s",
+                             dataset->refusals.items[field]);
+        }
+    }
+    return QRES_OK;
+}
+
 /* Once for the dataset, because an engine opens a scan for each thread. */
 static void report_range_doubts(struct qres_dataset *dataset,
                                 const struct qres_selection *selection) {
@@ -141,6 +169,7 @@ int qres_scan_open(const struct qres_dataset *dataset,
     query = query != NULL ? query : &everything;
     if (limit_scan_rows(made, query, &fault) != QRES_OK ||
         plan_query(&made->groups.plan, query, &fault) != QRES_OK ||
+        check_refusals(made, &fault) != QRES_OK ||
         group_scan_open(&made->groups, &fault) != QRES_OK) {
         (void)dataset_fail(dataset, dataset->reporter.name, &fault, error);
         qres_scan_close(made);
@@ -230,7 +259,6 @@ int qres_scan_next(struct qres_scan *scan, const struct qres_batch **batch,
     if (scan->fault.result != QRES_OK) {
         return dataset_fail(scan->dataset, scan->path, &scan->fault, error);
     }
-    dataset_report_rewrite(scan->dataset);
     if (scan->batch.row_count == 0 && !scan->keeps_omissions) {
         report_omissions(scan);
     }

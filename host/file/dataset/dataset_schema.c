@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "file_dataset_private.h"
 #include "files_rows.h"
@@ -296,19 +297,26 @@ static void report_conflict(const struct qres_dataset *dataset,
     }
 }
 
+int dataset_add_refusal(struct qres_dataset *dataset, const char *reason) {
+    const char *kept = keep_schema_string(&dataset->schema, reason);
+
+    return dataset->schema.strings.lacks_memory
+               ? QRES_E_MEMORY
+               : ARRAY_PUSH(&dataset->refusals, kept);
+}
+
 /* Scans report the words that they read as null. */
-void dataset_schema_report(const struct qres_dataset *dataset) {
+int dataset_schema_report(struct qres_dataset *dataset) {
     for (uint32_t i = 0; i < dataset->info.field_count; i++) {
         const struct column_traits *traits = &dataset->schema.traits.items[i];
+        bool is_text = dataset->info.fields[i].kind == QRES_TEXT;
 
-        if (dataset->info.fields[i].kind == QRES_TEXT) {
+        RETURN_IF_ERROR(dataset_add_refusal(dataset, traits->refusal));
+        if (is_text) {
             report_conflict(dataset, traits->type,
                             ", so it is read as text; cast it, or declare its "
                             "type in the text tables");
         }
-        report_conflict(dataset, traits->spelling,
-                        ", so both are read as one column; rename one to keep "
-                        "them apart");
         report_conflict(dataset, traits->format, "");
     }
     if (dataset->schema.lost_index_path != NULL) {
@@ -317,6 +325,43 @@ void dataset_schema_report(const struct qres_dataset *dataset) {
             DATASET_WARNING
             "its unnamed index is omitted, because the first file has none; to "
             "keep it, name the index or list this file first");
+    }
+    return QRES_OK;
+}
+
+/* The values of the current file and of earlier ones are not comparable. */
+static void refuse_column(struct merged_column column, const char *own,
+                          const char *earlier) {
+    char text[200];
+
+    (void)snprintf(text, sizeof text,
+                   "column \"%.30s\" has %.20s in %.40s, but %.20s in earlier "
+                   "files; omit the column, or read the files separately",
+                   column.name, own, platform_base_name(column.file->name),
+                   earlier);
+    if (column.traits->refusal == NULL) {
+        column.traits->refusal = keep_schema_string(column.schema, text);
+    }
+}
+
+/* Skips what varies among spellings of a unit, as in [deg C] and °C. */
+static const char *skip_unit_marks(const char *unit) {
+    for (;;) {
+        unit += strspn(unit, " _()[]\xC2\xB0\xBA");
+        if (strncasecmp(unit, "deg", 3) != 0) {
+            return unit;
+        }
+        unit += strncasecmp(unit, "degree", 6) == 0 ? 6 + (unit[6] == 's') : 3;
+    }
+}
+
+static bool are_same_units(const char *a, const char *b) {
+    for (;; a++, b++) {
+        a = skip_unit_marks(a);
+        b = skip_unit_marks(b);
+        if (*a != *b || *a == '\0') {
+            return *a == *b;
+        }
     }
 }
 
@@ -331,22 +376,18 @@ static void compare_column_units(struct merged_column column, const char *unit,
                     (own != 0 || traits->cell_unit != 0);
     bool differ = own != 0 && traits->cell_unit != 0
                       ? !qres_number_text_same_unit(traits->cell_unit, own)
-                  : are_named ? strcmp(known, unit) != 0
+                  : are_named ? !are_same_units(known, unit)
                               : in_cells;
 
     if (differ && in_cells) {
         column.field->kind = QRES_TEXT;
         *column.type = (struct qres_logical){0};
-        traits->format.text = NULL; /* this matters more */
-    }
-    if (differ) {
-        note_conflict(
-            column, &traits->format,
-            "has %.40s in earlier files but another unit (%.40s) in "
-            "this file, %s; open the files separately to convert them",
-            known != NULL ? known : "no unit", unit != NULL ? unit : "none",
-            in_cells ? "so it is read as text"
-                     : "and the numbers are not converted");
+        note_conflict(column, &traits->type,
+                      "has %.40s in earlier files but %.40s in this file",
+                      known != NULL ? known : "no unit",
+                      unit != NULL ? unit : "no unit");
+    } else if (differ) {
+        refuse_column(column, unit, known);
     }
     traits->cell_unit = traits->cell_unit != 0 ? traits->cell_unit : own;
     traits->has_cell_unit |= meaning != NULL;
@@ -400,9 +441,9 @@ static void merge_column_type(struct merged_column column,
     } else if (batch_is_time(field->kind) &&
                batch_is_time(column.field->kind) &&
                (field->zone == NULL) != (column.field->zone == NULL)) {
-        note_conflict(column, &column.traits->format,
-                      "has a time zone in only some files; timestamps without "
-                      "one are assumed to be UTC");
+        refuse_column(column,
+                      field->zone != NULL ? "a time zone" : "no time zone",
+                      field->zone != NULL ? "none" : "one");
     }
     widen_column_type(&column.field->kind, column.type, field->kind, type);
     if (column.field->kind < QRES_TEXT) {
@@ -585,22 +626,6 @@ static int mark_null_columns(const struct dataset_schema *schema,
     return fault->result;
 }
 
-/* Release 0.5 missed some header rows, or left delimiters in their names. */
-static void compare_first_names(struct merged_column column) {
-    const char *known = column.schema->fields.items[0].name;
-
-    if (strcmp(known, "c0") == 0 || strcmp(column.name, "c0") == 0 ||
-        qres_cell_same(qres_cell_trim(qres_cell_of(known), "", ";,"),
-                       qres_cell_trim(qres_cell_of(column.name), "", ";,"))) {
-        note_conflict(
-            column, &column.traits->format,
-            "is in the place of \"%.80s\" in earlier files, so reading the "
-            "files together gives separate columns; if the header row of some "
-            "was misread, decompress and compress those again",
-            known);
-    }
-}
-
 int dataset_schema_add(struct dataset_schema *schema,
                        const struct qres_file *file, bool is_alone,
                        struct u32_array *columns, struct fault *fault) {
@@ -641,9 +666,6 @@ int dataset_schema_add(struct dataset_schema *schema,
                 column, &column.traits->spelling,
                 "differs only in case from \"%.80s\" in earlier files",
                 column.field->name);
-        }
-        if (i == 0 && at == file->info.field_count && !is_typed) {
-            compare_first_names(column);
         }
         if (schema->is_fixed) {
             continue;

@@ -1,6 +1,5 @@
 /*
- * dataset_select.c: which entries of a listing are read, and which get a
- * warning.
+ * dataset_select.c: which entries of a listing are read.
  *
  * Module: file/dataset. The rules are in spec/inference.md.
  */
@@ -19,10 +18,7 @@
 #include "output_name.h"
 #include "format_table.h"
 
-#define NAMES_SHOWN_MAX 3
-#define NAME_SHOWN_SIZE 64
-#define COMPARED_SIZE   16384
-#define UUID_TEXT_SIZE  36
+#define UUID_TEXT_SIZE 36
 
 #define TEMPORARY_EXTENSIONS "~ .bak .tmp .temp .part .crdownload .qres-tail"
 #define DOCUMENT_EXTENSIONS                                                    \
@@ -30,11 +26,10 @@
     ".qprior .ini .conf .cfg .toml .yaml .yml .md5 .swp .r .docx .sha256 "     \
     ".duckdb"
 #define OTHER_TABLE_EXTENSIONS                                                 \
-    ".parquet .pq .arrow .arrows .feather .ipc .xlsx .zip .zst .xz .bz2 .gz "  \
-    ".dat .txt .log"
+    COLUMNAR_EXTENSIONS " " PACKED_EXTENSIONS " .xlsx .gz .dat .txt .log"
 
 /* The first copy of a table in this order is the one that is read. */
-enum copy_rank { RANK_QRES, RANK_PLAIN, RANK_GZIP, RANK_BACKUP };
+enum copy_rank { RANK_QRES, RANK_PLAIN, RANK_GZIP, RANK_BACKUP, RANK_FOREIGN };
 
 struct listed_entry {
     const char *path;
@@ -45,12 +40,6 @@ struct listed_entry {
 };
 
 ARRAY_STRUCT(entry_array, struct listed_entry);
-
-/* The names for a warning. */
-struct shown_names {
-    char text[NAMES_SHOWN_MAX * (NAME_SHOWN_SIZE + 2) + 32];
-    size_t count;
-};
 
 /* ---- names -------------------------------------------------------------- */
 
@@ -107,6 +96,34 @@ static struct listed_entry describe_entry(const char *path, size_t index) {
     return entry;
 }
 
+/* Describes a.parquet and a.csv.xz as copies of a.csv that cannot be read. */
+static struct listed_entry describe_listed(const char *path, size_t index) {
+    struct listed_entry entry = describe_entry(path, index);
+    char inner[DATASET_PATH_SIZE];
+
+    if (path_has_extension(path, COLUMNAR_EXTENSIONS " " PACKED_EXTENSIONS)) {
+        (void)snprintf(inner, sizeof inner, "%.*s",
+                       (int)(strrchr(path, '.') - path), path);
+        entry = describe_entry(inner, index);
+        entry.path = path;
+        entry.rank = RANK_FOREIGN;
+    }
+    return entry;
+}
+
+bool dataset_names_table(const char *path) {
+    return describe_listed(path, 0).is_readable;
+}
+
+const char *dataset_skipped_remedy(const char *path) {
+    if (describe_listed(path, 0).rank == RANK_FOREIGN) {
+        return "move it, or convert it with `python -m qres convert`";
+    }
+    return dataset_names_table(path)
+               ? "remove the underscore of its directory, or move it"
+               : "compress it, move it, or select the files with a pattern";
+}
+
 /* Loggers use any extension, so only those of other content are listed. */
 static bool may_name_table(const char *name) {
     if (path_has_extension(name,
@@ -135,26 +152,6 @@ bool dataset_may_be_side_file(const char *path) {
     return dot != NULL && !describe_entry(name, 0).is_readable &&
            (dot[1] == '\0' || path_has_extension(name, ".json .data .nmea") ||
             (strlen(dot) == 4 && isalpha((uint8_t)dot[1])));
-}
-
-static void show_name(struct shown_names *names, const char *path) {
-    size_t used = strlen(names->text);
-
-    if (names->count++ < NAMES_SHOWN_MAX) {
-        (void)snprintf(names->text + used, sizeof names->text - used, "%s%.*s",
-                       used != 0 ? ", " : "", NAME_SHOWN_SIZE - 1,
-                       last_component(path));
-    }
-}
-
-static const char *finish_names(struct shown_names *names) {
-    size_t used = strlen(names->text);
-
-    if (names->count > NAMES_SHOWN_MAX) {
-        (void)snprintf(names->text + used, sizeof names->text - used,
-                       " and %zu more", names->count - NAMES_SHOWN_MAX);
-    }
-    return names->text;
 }
 
 /* ---- subdirectories ----------------------------------------------------- */
@@ -254,7 +251,7 @@ bool dataset_holds_series(const char *path, const char *remote_file) {
 
 bool dataset_is_plain_directory(const char *path) {
     return strchr(last_component(path), '=') == NULL &&
-           !dataset_skips_directory(path, DATASET_PATTERN);
+           !dataset_skips_directory(path, DATASET_HIDDEN);
 }
 
 bool dataset_is_in_stream(const char *path) {
@@ -273,12 +270,8 @@ bool dataset_is_in_stream(const char *path) {
     return is_found;
 }
 
-/* A pattern also enters directories such as _2019. */
-bool dataset_skips_directory(const char *path, enum dataset_origin origin) {
-    const char *name = last_component(path);
-
-    return (origin != DATASET_PATTERN || name[0] != '_') &&
-           dataset_classify(name, 0) != DATASET_TABLE;
+bool dataset_skips_directory(const char *path, enum dataset_entry first) {
+    return dataset_classify(last_component(path), 0) >= first;
 }
 
 /* Of a deletion in a day file (spec/deletion.md 3.2): DAY.qres.cuts or .N~ */
@@ -331,7 +324,8 @@ static bool is_bookkeeping_file(const char *path, const char *name) {
 
     if ((size_t)(name - path) >= parent &&
         strncmp(name - parent, "metadata/", parent) == 0 &&
-        (strcmp(name, "version-hint.text") == 0 || lake_is_log(path) ||
+        (strcmp(name, "version-hint.text") == 0 ||
+         lake_check_name(path) != NULL ||
          (strlen(name) > UUID_TEXT_SIZE &&
           path_has_extension(name, ".avro .stats .puffin")))) {
         return true;
@@ -404,220 +398,120 @@ enum dataset_entry dataset_classify(const char *path, size_t root_size) {
     return kind;
 }
 
-/* Queues a directory. Links are not followed, and so may lead to rows. */
-static bool shows_rows(struct string_array *directories, const char *path) {
-    struct platform_status status;
-    const char *name = last_component(path);
+/* ---- files of other tables ---------------------------------------------- */
 
-    if (platform_lstat(path, &status) != 0) {
-        return false;
+bool dataset_lacks_header(const struct qres_file *file) {
+    char name[24];
+    bool is_numbered = file->printer.source.kind != SOURCE_TYPED;
+
+    for (unsigned i = 0; is_numbered && i < file->info.field_count; i++) {
+        (void)snprintf(name, sizeof name, "c%u", i);
+        is_numbered = strcmp(file->fields[i].name, name) == 0;
     }
-    if (status.kind == PLATFORM_DIRECTORY) {
-        return classify_directory(name, strlen(name)) < DATASET_OTHER &&
-               string_array_add(directories, path) != QRES_OK;
-    }
-    return status.size != 0 && classify_file(path, name) < DATASET_OTHER;
+    return is_numbered;
 }
 
-bool dataset_may_hold_rows(const char *path) {
-    struct string_array directories = {0};
-    size_t size = strlen(path);
-    char *own = string_copy(path, size - (size > 1 && path[size - 1] == '/'));
-    bool is_found = own == NULL || shows_rows(&directories, own);
-
-    free(own);
-    for (size_t i = 0; !is_found && i < directories.count; i++) {
-        struct dir_list list;
-        const char *name;
-
-        is_found = !dir_list_open(&list, directories.items[i]);
-        while (!is_found && (name = dir_list_next(&list)) != NULL) {
-            own = path_join(directories.items[i], name);
-            is_found = own == NULL || shows_rows(&directories, own);
-            free(own);
-        }
-        dir_list_close(&list);
-    }
-    string_array_free(&directories);
-    return is_found;
-}
-
-void dataset_describe_skipped(const struct string_array *names,
-                              char out[DATASET_WARNING_SIZE]) {
-    struct shown_names shown = {0};
-
-    for (size_t i = 0; i < names->count; i++) {
-        show_name(&shown, names->items[i]);
-    }
-    out[0] = '\0';
-    if (shown.count != 0) {
-        (void)snprintf(out, DATASET_WARNING_SIZE,
-                       "skipped %s, which may hold rows; remove a leading "
-                       "underscore, add an extension, or read them separately",
-                       finish_names(&shown));
-    }
-}
-
-/* ---- files without the timestamp column --------------------------------- */
-
-/* The largest table with timestamps; or NULL. */
+/* The largest table, if possible one with timestamps; or NULL. */
 static const struct dataset_file *
 find_usual_file(const struct qres_dataset *dataset) {
     const struct dataset_file *usual = NULL;
+    unsigned best = 0;
     uint64_t most = 0;
 
     for (size_t i = 0; i < dataset->files.count; i++) {
         const struct dataset_file *file = &dataset->files.items[i];
         uint64_t count = dataset_member_at(dataset, i).row_count;
+        unsigned rank = 2u * (file->time_column != 0) + !file->may_be_side_file;
 
-        if (file->time_column != 0 && count != 0 &&
-            (usual == NULL ||
-             file->may_be_side_file < usual->may_be_side_file ||
-             (file->may_be_side_file == usual->may_be_side_file &&
-              count > most))) {
+        if (count != 0 && !file->is_dropped &&
+            (rank > best || (rank == best && count > most))) {
             usual = file;
+            best = rank;
             most = count;
         }
     }
     return usual;
 }
 
-static uint32_t find_time_field(const struct dataset_file *usual) {
-    for (uint32_t i = 0; usual != NULL && i < usual->columns.count; i++) {
-        if (usual->columns.items[i] == usual->time_column) {
-            return i;
+static uint32_t count_shared_columns(const struct dataset_file *file,
+                                     const struct dataset_file *usual) {
+    uint32_t count = 0;
+
+    for (size_t i = 0; i < file->columns.count && i < usual->columns.count;
+         i++) {
+        count += file->columns.items[i] != 0 && usual->columns.items[i] != 0;
+    }
+    return count;
+}
+
+/* The timestamp column of the usual file, if this one lacks it; or NULL. */
+static const char *find_missing_time(const struct qres_dataset *dataset,
+                                     size_t index,
+                                     const struct dataset_file *usual) {
+    for (uint32_t i = 0; usual->time_column != 0 && i < usual->columns.count;
+         i++) {
+        if (usual->columns.items[i] == usual->time_column &&
+            qres_dataset_column(dataset, index, i) < 0 &&
+            dataset_path_value(dataset, index, i) == NULL) {
+            return dataset->info.fields[i].name;
         }
     }
-    return UINT32_MAX;
+    return NULL;
 }
 
-/* A program may write some columns of a table into a file of their own. */
-static bool is_typed_part(const struct dataset_file *file,
-                          const struct dataset_file *usual) {
-    bool is_part = file->is_typed;
+static int check_table_part(struct qres_dataset *dataset, size_t index,
+                            const struct dataset_file *usual,
+                            struct fault *fault) {
+    struct dataset_file *file = &dataset->files.items[index];
+    uint64_t count = dataset_member_at(dataset, index).row_count;
+    const char *time = find_missing_time(dataset, index, usual);
+    const char *other = last_component(usual->path);
+    uint64_t shared = count_shared_columns(file, usual);
+    bool is_misplaced = (file->lacks_header || usual->lacks_header) &&
+                        file->names_checksum != usual->names_checksum;
+    /* A program may write some columns of a table into a file of their own. */
+    bool is_part = file->is_typed && shared == file->field_count;
 
-    for (size_t i = 0; is_part && i < file->columns.count; i++) {
-        is_part = file->columns.items[i] == 0 ||
-                  (i < usual->columns.count && usual->columns.items[i] != 0);
+    if (count == 0 || file->is_dropped ||
+        (!is_misplaced && (time == NULL || !file->is_listed || is_part))) {
+        return QRES_OK;
     }
-    return is_part;
+    file->is_dropped = true;
+    /* A date in a file of settings does not make it a time series. */
+    if (file->may_be_side_file && !usual->may_be_side_file &&
+        (file->time_column == 0 || count == 1) &&
+        (file->field_count == 1 || 2 * shared <= file->field_count)) {
+        return QRES_OK;
+    }
+    if (!is_misplaced) {
+        return dataset_incomplete(
+            dataset, file->path, fault,
+            "lacks the timestamp column \"%.30s\" of %.40s; move it if it is "
+            "another table, or name the files one by one",
+            time, other);
+    }
+    return dataset_incomplete(
+        dataset, file->path, fault,
+        "its %llu columns cannot be matched with the %llu of %.40s, because %s "
+        "no header row; add one, or read them separately",
+        (unsigned long long)file->field_count,
+        (unsigned long long)usual->field_count, other,
+        !usual->lacks_header  ? "it has"
+        : !file->lacks_header ? "that has"
+                              : "they have");
 }
 
-void dataset_find_side_files(struct qres_dataset *dataset) {
+int dataset_find_other_tables(struct qres_dataset *dataset,
+                              struct fault *fault) {
     const struct dataset_file *usual = find_usual_file(dataset);
-    uint32_t field = find_time_field(usual);
-    struct shown_names skipped = {0};
-    struct shown_names kept = {0};
 
-    for (size_t i = 0; field != UINT32_MAX && i < dataset->files.count; i++) {
-        struct dataset_file *file = &dataset->files.items[i];
-        uint64_t count = dataset_member_at(dataset, i).row_count;
-
-        if (file->is_listed && !file->is_dropped && count != 0 &&
-            qres_dataset_column(dataset, i, field) < 0 &&
-            dataset_path_value(dataset, i, field) == NULL &&
-            !is_typed_part(file, usual)) {
-            /* A date in a file of settings does not make it a time series. */
-            file->is_dropped = file->may_be_side_file &&
-                               (file->time_column == 0 || count == 1);
-            show_name(file->is_dropped ? &skipped : &kept, file->path);
-        }
+    for (size_t i = 0; usual != NULL && i < dataset->files.count; i++) {
+        RETURN_IF_ERROR(check_table_part(dataset, i, usual, fault));
     }
-    if (skipped.count != 0) {
-        dataset_warn(dataset, dataset->reporter.name,
-                     DATASET_WARNING
-                     "skipped %s for lack of the timestamp column \"%.60s\" of "
-                     "the other files; to read them, use a pattern",
-                     finish_names(&skipped), dataset->info.fields[field].name);
-    }
-    if (kept.count != 0) {
-        dataset_warn(
-            dataset, dataset->reporter.name,
-            DATASET_WARNING
-            "the timestamp column \"%.60s\" is missing in %s; if these "
-            "are other tables, move them or select only the rest",
-            dataset->info.fields[field].name, finish_names(&kept));
-    }
+    return QRES_OK;
 }
 
-/* ---- copies ------------------------------------------------------------- */
-
-struct text_comparison {
-    struct input text;
-    struct fault fault;
-    bool differs;
-};
-
-/* Stops at the first difference, and at the end of the text. */
-static int compare_restored(void *context, const void *bytes, size_t size) {
-    struct text_comparison *comparison = context;
-    uint8_t own[COMPARED_SIZE];
-
-    for (size_t at = 0; at < size; at += sizeof own) {
-        size_t wanted = size - at < sizeof own ? size - at : sizeof own;
-        size_t got = 0;
-
-        comparison->differs =
-            input_read(&comparison->text, own, wanted, &got,
-                       &comparison->fault) != QRES_OK ||
-            memcmp(own, (const uint8_t *)bytes + at, got) != 0;
-        if (comparison->differs || got < wanted) {
-            return 1;
-        }
-    }
-    return 0;
-}
-
-enum dataset_match dataset_match_source(const char *compressed,
-                                        const char *source, const char *prior) {
-    const struct qres_options options = {.prior = prior, .only_qres = 1};
-    struct text_comparison comparison = {.text = {.fd = -1}};
-    struct qres_file *file = NULL;
-    bool is_contained = false;
-    int result = QRES_OK;
-
-    if (input_open(&comparison.text, source, &comparison.fault) == QRES_OK &&
-        input_unpack(&comparison.text, &comparison.fault) == QRES_OK &&
-        qres_open(&file, compressed, &options, NULL) == QRES_OK) {
-        uint8_t next;
-        size_t got = 1;
-
-        result = qres_file_export(file, NULL, QRES_ORIGINAL, compare_restored,
-                                  &comparison, NULL);
-        is_contained = !comparison.differs &&
-                       input_read(&comparison.text, &next, 1, &got,
-                                  &comparison.fault) == QRES_OK &&
-                       got == 0;
-    }
-    qres_file_close(file);
-    input_close(&comparison.text);
-    return !is_contained       ? DATASET_DIFFERENT
-           : result == QRES_OK ? DATASET_IDENTICAL
-                               : DATASET_PREFIX;
-}
-
-/*
- * `qres compress` gives its output the modification time of its input. If that
- * has not been touched since, the contents need not be compared.
- */
-static bool contains_source(const struct dataset_listing *listing,
-                            const struct listed_entry *kept,
-                            const struct listed_entry *copy) {
-    struct platform_status compressed;
-    struct platform_status source;
-
-    if (listing->is_remote || kept->rank != RANK_QRES ||
-        platform_stat(kept->path, &compressed) != 0 ||
-        platform_stat(copy->path, &source) != 0 ||
-        compressed.kind != PLATFORM_REGULAR ||
-        source.kind != PLATFORM_REGULAR) {
-        return false;
-    }
-    return (source.modified.seconds == compressed.modified.seconds &&
-            source.changed.seconds < compressed.changed.seconds) ||
-           dataset_match_source(kept->path, copy->path, listing->prior) !=
-               DATASET_DIFFERENT;
-}
+/* ---- the selection ------------------------------------------------------ */
 
 static int compare_stems(const struct listed_entry *a,
                          const struct listed_entry *b) {
@@ -636,107 +530,80 @@ static int compare_listed_entries(const void *left, const void *right) {
     return order != 0 ? order : (a->index > b->index) - (a->index < b->index);
 }
 
-static void describe_copies(const struct dataset_listing *listing,
-                            struct shown_names *copies, const char *kept,
-                            char out[DATASET_WARNING_SIZE]) {
-    const char *like = copies->count > 1 ? "files such as " : "";
-
-    if (listing->origin == DATASET_LIST) {
-        (void)snprintf(out, DATASET_WARNING_SIZE,
-                       "the list has %s as well as %s%.60s, so rows may be "
-                       "read twice; list one copy of each table",
-                       finish_names(copies), like, last_component(kept));
-    } else {
-        (void)snprintf(
-            out, DATASET_WARNING_SIZE,
-            "skipped %s in favour of %s%.60s, which may lack some "
-            "of the rows; compress again unless it was corrected, or "
-            "remove one copy",
-            finish_names(copies), like, last_component(kept));
-    }
-}
-
-/* ---- the selection ------------------------------------------------------ */
-
-/* Leaves in `entries` the files that may be tables. */
-static int collect_entries(const struct dataset_listing *listing,
+/* Leaves in `entries` the files that may be tables, and drops the others. */
+static int collect_entries(struct qres_dataset *dataset, size_t first,
+                           enum dataset_origin origin,
                            struct entry_array *entries) {
-    for (size_t i = 0; i < listing->count; i++) {
-        const char *path = listing->paths[i];
-        const char *name = last_component(path);
+    for (size_t i = first; i < dataset->files.count; i++) {
+        struct dataset_file *file = &dataset->files.items[i];
+        const char *name = last_component(file->path);
+        bool is_in_directory = origin >= DATASET_DIRECTORY;
+        struct listed_entry entry = is_in_directory
+                                        ? describe_listed(file->path, i)
+                                        : describe_entry(file->path, i);
 
-        if (listing->origin == DATASET_LIST ||
-            (!belongs_to_deletion(name) &&
-             (listing->origin == DATASET_PATTERN ||
-              classify_file(path, name) == DATASET_TABLE))) {
-            RETURN_IF_ERROR(ARRAY_PUSH(entries, describe_entry(path, i)));
+        file->is_dropped |=
+            (origin != DATASET_LIST && belongs_to_deletion(name)) ||
+            (is_in_directory &&
+             classify_file(file->path, name) > DATASET_SKIPPED);
+        file->is_skipped |=
+            is_in_directory &&
+            (!entry.is_readable || entry.rank == RANK_FOREIGN ||
+             (origin == DATASET_DIRECTORY && entry.rank != RANK_QRES));
+        if (!file->is_dropped) {
+            RETURN_IF_ERROR(ARRAY_PUSH(entries, entry));
         }
     }
     return QRES_OK;
 }
 
-static bool accepts_entry(enum dataset_origin origin,
-                          const struct listed_entry *entry) {
-    return origin == DATASET_DIRECTORY        ? entry->rank == RANK_QRES
-           : origin == DATASET_DIRECTORY_TEXT ? entry->is_readable
-                                              : true;
+/* Drops one of two copies of a table, and sets `kept` to the other one. */
+static int choose_copy(struct qres_dataset *dataset, struct dataset_file **kept,
+                       struct dataset_file *copy, struct fault *fault) {
+    const struct qres_options *options = &dataset->reporter.options;
+    struct dataset_file *first = *kept;
+    enum dataset_match match = dataset_match_copy(
+        dataset_input_of(first), dataset_input_of(copy), options->prior);
+
+    copy->is_skipped = false;
+    if (match == DATASET_CONTINUED && options->only_qres == 0) {
+        dataset->skips_repeats = true;
+        *kept = copy;
+        copy = first;
+    } else if (match == DATASET_CONTINUED || match == DATASET_DIFFERENT) {
+        copy->is_dropped = true;
+        return dataset_incomplete(
+            dataset, copy->path, fault,
+            "differs from %.50s; remove the outdated copy, or rename one if "
+            "they have different rows",
+            last_component(first->path));
+    }
+    copy->is_dropped = true;
+    return string_array_add(&dataset->copies, copy->path);
 }
 
-int dataset_select(const struct dataset_listing *listing, bool *is_read,
-                   struct dataset_omissions *omissions) {
+int dataset_select(struct qres_dataset *dataset, size_t first,
+                   enum dataset_origin origin, struct fault *fault) {
     struct entry_array entries = {0};
-    struct shown_names skipped = {0};
-    struct shown_names copies = {0};
-    const struct listed_entry *first = NULL;
-    const char *kept = NULL;
-    bool needs_python = true; /* for all skipped files */
-    bool is_list = listing->origin == DATASET_LIST;
-    int result = collect_entries(listing, &entries);
+    const struct listed_entry *leader = NULL;
+    struct dataset_file *kept = NULL;
+    int result = collect_entries(dataset, first, origin, &entries);
 
-    memset(is_read, 0, listing->count * sizeof *is_read);
-    memset(omissions, 0, sizeof *omissions);
     ARRAY_SORT(&entries, compare_listed_entries);
-    for (size_t i = 0; i < entries.count; i++) {
+    for (size_t i = 0; result == QRES_OK && i < entries.count; i++) {
         const struct listed_entry *entry = &entries.items[i];
+        struct dataset_file *file = &dataset->files.items[entry->index];
 
-        if (first == NULL || compare_stems(first, entry) != 0) {
-            first = entry;
+        if (leader == NULL || compare_stems(leader, entry) != 0) {
+            leader = entry;
+            kept = file;
+        } else if (entry->rank == leader->rank || kept->is_skipped) {
+            continue;
+        } else if (entry->rank == RANK_FOREIGN) {
+            file->is_dropped = true;
+        } else {
+            result = choose_copy(dataset, &kept, file, fault);
         }
-        if (entry->rank == first->rank || !is_read[first->index]) {
-            is_read[entry->index] = accepts_entry(listing->origin, entry);
-            if (!is_read[entry->index]) {
-                show_name(&skipped, entry->path);
-                needs_python &= path_has_extension(
-                    entry->path,
-                    ".parquet .pq .arrow .feather .zip .zst .xz .bz2");
-            }
-        } else if (is_list || !contains_source(listing, first, entry)) {
-            is_read[entry->index] = is_list;
-            kept = kept != NULL ? kept : first->path;
-            show_name(&copies, entry->path);
-        } else if (listing->copies != NULL && result == QRES_OK) {
-            result = string_array_add(listing->copies, entry->path);
-        }
-    }
-    if (kept != NULL) {
-        describe_copies(listing, &copies, kept, omissions->copies);
-    }
-    if (skipped.count != 0 && needs_python) {
-        /* Only one name, so that the command fits into a fault's reason. */
-        (void)snprintf(omissions->skipped, DATASET_WARNING_SIZE,
-                       "skipped %.*s%s, which must be converted; run `python "
-                       "-m qres convert DIRECTORY NEW/ --to qres`",
-                       (int)strcspn(skipped.text, ","), skipped.text,
-                       skipped.count > 1 ? " and others" : "");
-    } else if (skipped.count != 0) {
-        (void)snprintf(
-            omissions->skipped, DATASET_WARNING_SIZE,
-            "skipped %s, because only the %s files of a directory are read; "
-            "compress other tables, or select them with a pattern",
-            finish_names(&skipped),
-            listing->origin == DATASET_DIRECTORY
-                ? ".qres"
-                : ".qres, .csv, .tsv, .jsonl, .ndjson and .npy");
     }
     ARRAY_FREE(&entries);
     return result;

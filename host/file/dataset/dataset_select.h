@@ -11,14 +11,17 @@
 
 #define UNDO_DIRECTORY ".qres-undo"
 #define JOURNAL_NAME   UNDO_DIRECTORY "/journal"
-#define JOURNAL_WARNING                                                        \
+#define JOURNAL_REFUSAL                                                        \
     "a merge is running or was interrupted, so only some files may be "        \
-    "changed; repeat that merge to finish it"
+    "changed; wait for that merge, or repeat it"
+
+struct qres_dataset;
+struct qres_input;
 
 /* What an entry of a directory is. All but tables are skipped. */
 enum dataset_entry {
     DATASET_TABLE,      /* a possible table, or a directory that is entered */
-    DATASET_SKIPPED,    /* may hold rows, as _2019/ or LOG0001; readers warn */
+    DATASET_SKIPPED,    /* may hold rows, as _2019/ or LOG0001 */
     DATASET_HIDDEN,     /* may hold rows, as .old/ or a.csv.bak */
     DATASET_OTHER,      /* holds no rows, as documents and scripts */
     DATASET_BOOKKEEPING /* never reported, as _SUCCESS or .qres-undo/ */
@@ -30,8 +33,12 @@ enum dataset_entry {
  */
 enum dataset_entry dataset_classify(const char *path, size_t root_size);
 
-/* Whether a skipped local file or directory may hold rows. */
-bool dataset_may_hold_rows(const char *path);
+/*
+ * Whether a sample of a file has rows with the columns of a dataset. Without a
+ * dataset, any table with numbers or timestamps counts.
+ */
+bool dataset_holds_rows(const struct qres_input *given,
+                        const struct qres_dataset *dataset);
 
 /*
  * Whether a path is that of a compressed file which a directory would not
@@ -42,7 +49,8 @@ bool dataset_may_be_side_file(const char *path);
 enum dataset_match {
     DATASET_DIFFERENT, /* or one of the files is unreadable */
     DATASET_PREFIX,    /* more rows or damage follow the source's bytes */
-    DATASET_IDENTICAL
+    DATASET_IDENTICAL,
+    DATASET_CONTINUED /* the source has further bytes */
 };
 
 /* Compares the bytes that a .qres file restores with an unpacked `source`. */

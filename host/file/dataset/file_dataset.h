@@ -92,9 +92,11 @@ struct dataset_file {
     struct qres_input input; /* without `path` and `listed_in` */
     bool is_listed;          /* by a directory or a pattern */
     bool may_be_side_file;   /* see dataset_may_be_side_file */
+    bool is_skipped;         /* by its name, but it may hold rows */
     bool is_dropped;
     bool is_text; /* not a .qres file */
     bool is_typed;
+    bool lacks_header;
     bool has_ambiguous_dates;
     uint64_t field_count;
     uint32_t time_column;    /* 1 + the position of its first one; 0: none */
@@ -138,7 +140,8 @@ struct column_traits {
     struct column_needs needs;
     struct column_conflict type;
     struct column_conflict spelling;
-    struct column_conflict format; /* unit, decimal mark or time zone */
+    struct column_conflict format; /* decimal mark */
+    const char *refusal;           /* if units or time zones differ; or NULL */
 };
 
 /* The union of the columns of all files. Zeroed: empty. */
@@ -173,7 +176,7 @@ struct qres_dataset {
     bool selects_types; /* see struct files_access */
     uint8_t date_order;
     bool is_date_order_doubtful;
-    bool skips_repeats; /* see dataset_find_repeats */
+    bool skips_repeats; /* a text would be read if a .qres file changed */
     /* The first timestamp column with a zone other than UTC; or NULL. */
     const char *zoned_column;
     const char *zone;
@@ -182,14 +185,13 @@ struct qres_dataset {
     char time_names[2][128];
     char other_time_path[128];
     atomic_bool has_reported_times;
-    atomic_size_t
-        rewritten_file; /* 1 + its index; see dataset_report_rewrite */
-    atomic_bool has_reported_rewrite;
     bool is_reopened;                  /* with a preset */
     char directory[DATASET_PATH_SIZE]; /* current when it was opened, or "" */
     char root[DATASET_PATH_SIZE];      /* common to all inputs and files */
     ARRAY(struct dataset_file) files;
-    struct string_array copies; /* skipped, as `files` has all their rows */
+    ARRAY(struct dataset_file) skipped;
+    ARRAY(const char *) refusals; /* by field: why no scan reads it; or NULL */
+    struct string_array copies;   /* skipped, as `files` has all their rows */
     ARRAY(const char *) paths;
     ARRAY(struct qres_row_group) groups;
     ARRAY(struct path_column) path_columns;
@@ -214,7 +216,6 @@ int dataset_schema_add(struct dataset_schema *schema,
  * the Python package promises. Call it before the first scan.
  */
 void dataset_schema_narrow(struct qres_dataset *dataset);
-void dataset_schema_report(const struct qres_dataset *dataset);
 /* Removes the columns; `distinct` and `strings` stay. */
 void dataset_schema_clear(struct dataset_schema *schema);
 void dataset_schema_free(struct dataset_schema *schema);
@@ -231,6 +232,7 @@ struct dataset_preset {
     const char *directory;
     /* [inputs] limits each file to the rows that it had; or NULL. */
     const struct dataset_member *members;
+    const char *const *refusals; /* [field_count] of the dataset; or NULL */
 };
 
 /* Valid until the dataset is closed. */
@@ -301,44 +303,6 @@ int dataset_export(const struct qres_dataset *dataset,
                    const struct qres_selection *selection,
                    const struct format_entry *format, output_sink *write,
                    void *context);
-
-/* ==== Dataset select (dataset_select.c) =================================== */
-
-/*
- * Which entries of a listing are read, and which get a warning. The rules are
- * in spec/inference.md.
- */
-
-#define DATASET_WARNING_SIZE 400
-
-enum dataset_origin {
-    DATASET_LIST,          /* every entry is read */
-    DATASET_PATTERN,       /* all but other copies of a table */
-    DATASET_DIRECTORY,     /* .qres files */
-    DATASET_DIRECTORY_TEXT /* also text tables and arrays */
-};
-
-struct dataset_listing {
-    const char *const *paths; /* [count] files */
-    size_t count;
-    enum dataset_origin origin;
-    bool is_remote;              /* only the names are examined */
-    const char *prior;           /* as in qres_options */
-    struct string_array *copies; /* gets those skipped silently; or NULL */
-};
-
-/* Each is a complete warning, or "". */
-struct dataset_omissions {
-    char skipped[DATASET_WARNING_SIZE]; /* other formats */
-    char copies[DATASET_WARNING_SIZE];  /* such as a.csv beside a.qres */
-};
-
-/*
- * Sets `is_read` [count]. A text file is skipped silently if the .qres file of
- * the same name contains all of it. Returns 0 or QRES_E_MEMORY.
- */
-int dataset_select(const struct dataset_listing *listing, bool *is_read,
-                   struct dataset_omissions *omissions);
 
 /* ==== Dataset times (dataset_times.c) ===================================== */
 

@@ -33,14 +33,6 @@ int dataset_check_stamp(const struct qres_file *file,
                         const struct dataset_file *known, uint64_t row_count,
                         struct fault *fault);
 
-/*
- * Whether a .qres file that fails that check still has `row_count` rows, and
- * no timestamp shows that inserted rows have displaced some of them.
- */
-bool dataset_accepts_rewrite(const struct qres_file *file,
-                             const struct dataset_file *known,
-                             uint64_t row_count);
-
 /* ==== Dataset ============================================================= */
 
 struct qres_scan {
@@ -78,8 +70,8 @@ int dataset_list_ancestors(const char *path, struct string_array *found);
 /* Whether `root` has this entry, and it applies to a file with status `own`. */
 bool dataset_has_leftover(const char *root, const char *name,
                           const struct platform_status *own);
-/* Warns if a change to some of the dataset's files is unfinished. */
-void dataset_warn_of_journals(const struct qres_dataset *dataset);
+/* Fails if a change to some of the dataset's files is unfinished. */
+int dataset_check_journals(struct qres_dataset *dataset, struct fault *fault);
 
 /* ---- dataset_schema.c --------------------------------------------------- */
 
@@ -89,6 +81,10 @@ int dataset_schema_append(struct dataset_schema *schema,
                           const struct qres_logical *type);
 /* Decides the types that depend on all files. */
 void dataset_schema_finish(struct dataset_schema *schema);
+/* Appends a copy, or NULL, to `refusals`. Returns 0 or QRES_E_MEMORY. */
+int dataset_add_refusal(struct qres_dataset *dataset, const char *reason);
+/* Sets `refusals`, and warns of the types that the files disagree on. */
+int dataset_schema_report(struct qres_dataset *dataset);
 /* Makes a file read words as null where the dataset has numbers. */
 void dataset_schema_apply(const struct dataset_schema *schema,
                           const struct u32_array *columns,
@@ -119,15 +115,14 @@ void dataset_free_path_columns(struct qres_dataset *dataset);
 
 /*
  * Sets `is_dropped` of listed text files whose rows a .qres file also has, and
- * warns. The first `field_count` columns are compared. Returns 0,
- * QRES_E_MEMORY or QRES_E_CANCEL; damage is reported when its rows are read.
+ * fails if that is doubtful. The first `field_count` columns are compared.
+ * Damage is reported when its rows are read.
  */
-int dataset_find_repeats(struct qres_dataset *dataset, uint32_t field_count);
+int dataset_find_repeats(struct qres_dataset *dataset, uint32_t field_count,
+                         struct fault *fault);
 
 /* ---- dataset_open.c ----------------------------------------------------- */
 
-/* Warns once of a rewritten file, which a worker thread may have found. */
-void dataset_report_rewrite(struct qres_dataset *dataset);
 /* Removes the callbacks and threads. */
 void dataset_mute(struct qres_options *options);
 /* Closes and removes the files that have `is_dropped`. Returns their number. */
@@ -138,23 +133,63 @@ int dataset_fail(const struct qres_dataset *dataset, const char *path,
 /* Passes a notice about `path`, unless the text is empty. */
 void dataset_warn(const struct qres_dataset *dataset, const char *path,
                   const char *format, ...) PRINTF_LIKE(3, 4);
+/* Like files_incomplete, for rows of `path`, which it blames for the error. */
+int dataset_incomplete(struct qres_dataset *dataset, const char *path,
+                       struct fault *fault, const char *format, ...)
+    PRINTF_LIKE(4, 5);
+
+static inline struct qres_input
+dataset_input_of(const struct dataset_file *file) {
+    struct qres_input input = file->input;
+
+    input.path = file->path;
+    return input;
+}
 
 static inline bool dataset_is_local(const struct qres_input *input) {
     return input->bytes == NULL && input->read == NULL;
 }
 
+/* ---- dataset_contents.c ------------------------------------------------- */
+
+/*
+ * Compares two copies of a table. A difference that a correction or an error
+ * bound explains gives DATASET_PREFIX, and so does an unreadable `kept`.
+ */
+enum dataset_match dataset_match_copy(struct qres_input kept,
+                                      struct qres_input copy,
+                                      const char *prior);
+bool dataset_is_lossy(const struct qres_file *file);
+
 /* ==== Dataset select (dataset_select.c) =================================== */
 
-/* Whether recursion passes over a name. Paths of directories end in '/'. */
-bool dataset_skips_directory(const char *path, enum dataset_origin origin);
-/* The warning about entries of the kind DATASET_SKIPPED; "" for none. */
-void dataset_describe_skipped(const struct string_array *names,
-                              char out[DATASET_WARNING_SIZE]);
+/* Formats that only the Python package reads. */
+#define COLUMNAR_EXTENSIONS ".parquet .pq .arrow .arrows .feather .ipc"
+#define PACKED_EXTENSIONS   ".zip .zst .xz .bz2"
+
+enum dataset_origin {
+    DATASET_LIST,          /* every entry is a table */
+    DATASET_PATTERN,       /* all but the files of a deletion */
+    DATASET_DIRECTORY,     /* .qres files */
+    DATASET_DIRECTORY_TEXT /* also text tables and arrays */
+};
+
 /*
- * Warns about listed files without the timestamp column of the others, and sets
- * `is_dropped` of those that are read only because they were compressed.
+ * Sets `is_skipped` and `is_dropped` of the files from `first` on, so that one
+ * copy of each table remains.
  */
-void dataset_find_side_files(struct qres_dataset *dataset);
+int dataset_select(struct qres_dataset *dataset, size_t first,
+                   enum dataset_origin origin, struct fault *fault);
+/* Refuses or drops the files whose columns are not those of the table. */
+int dataset_find_other_tables(struct qres_dataset *dataset,
+                              struct fault *fault);
+/* Whether the columns of a known text table have only the names c0, c1, ... */
+bool dataset_lacks_header(const struct qres_file *file);
+/* Whether a directory reads such a name, at least after it is unpacked. */
+bool dataset_names_table(const char *path);
+const char *dataset_skipped_remedy(const char *path);
+/* Whether its name is of the kind `first` or later. The path ends in '/'. */
+bool dataset_skips_directory(const char *path, enum dataset_entry first);
 /* Whether it is neither a partition nor always skipped. */
 bool dataset_is_plain_directory(const char *path);
 /* It is local unless `remote_file` is the relative path of a file in it. */
