@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "column_numbers.h"
 #include "open_file.h"
 #include "table_head.h"
 #include "time_columns.h"
@@ -130,25 +129,19 @@ static bool was_said(const char *text) {
 }
 
 void say_unconverted(void *context, const struct qres_error *notice) {
-    const char *remedy = strstr(notice->text, UNCONVERTED_REMEDY);
-
     (void)context;
-    if (remedy != NULL && !was_said(notice->text)) {
-        say("%.*s; CSV output keeps the original text",
-            (int)(remedy - notice->text), notice->text);
-    } else if ((strstr(notice->text, FILES_PARTIAL) != NULL ||
-                strstr(notice->text, TIME_GUESS_WARNING) != NULL ||
-                strstr(notice->text, TEXT_DOUBTS_TYPE_REMEDY) != NULL ||
-                strstr(notice->text, TEXT_DOUBTS_INPUT_REMEDY) != NULL) &&
-               !was_said(notice->text)) {
+    if ((strstr(notice->text, FILES_PARTIAL) != NULL ||
+         strstr(notice->text, TIME_GUESS_WARNING) != NULL ||
+         strstr(notice->text, UNCONVERTED_OPTION) != NULL) &&
+        !was_said(notice->text)) {
         say("%s", notice->text);
     }
 }
 
 void say_any_notice(void *context, const struct qres_error *notice) {
-    if (strstr(notice->text, UNCONVERTED_REMEDY) != NULL) {
-        say_unconverted(context, notice);
-    } else {
+    (void)context;
+    if (strstr(notice->text, UNCONVERTED_OPTION) == NULL ||
+        !was_said(notice->text)) {
         say("%s", notice->text);
     }
 }

@@ -66,9 +66,7 @@ static void rename_options(char *text) {
         {" --from", " start"},
         {" --to", " stop"},
         {" --prior", " prior="},
-        {" --column-types", " column_types"},
-        {"select the column with QRES_AS_TEXT to read them",
-         "`qres cat` prints their text"}};
+        {" --column-types", " column_types"}};
 
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         char *found = strstr(text, names[i][0]);

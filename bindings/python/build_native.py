@@ -306,7 +306,8 @@ static struct files_numbers files_numbers_of(const struct qres_file *file,
 
     return meaning != NULL
                ? (struct files_numbers){meaning->is_unit_rare ? 0 : meaning->unit,
-                                        meaning->kind == QRES_MEANING_EMPTY}
+                                        meaning->kind == QRES_MEANING_EMPTY ||
+                                            meaning->is_vacant}
                : (struct files_numbers){0};
 }
 

@@ -59,7 +59,9 @@ static const struct column columns[] = {
     {"names", "node-008|node-009", "text", NONE, ','},
     {"versions", "1.2.3|1.2.4", "text", NONE, ','},
     {"serial numbers", "00123|45678", "text", NONE, ','},
-    {"hours with minutes", "08.30|12.15", "text", NONE, ','},
+    {"hours with minutes", "0830|1215", "text", NONE, ','},
+    {"padded counts", "000|045|007", "integer", "7", ','},
+    {"padded decimals", "12.15|08.30", "real", "8.30", ','},
     {"names like exponents", "12E4|1E10", "text", NONE, ','},
     {"names in hexadecimal", "12E4|3A07", "text", NONE, ','},
     {"beyond 64 bits", "9223372036854775808", "text", NONE, ','},
@@ -70,7 +72,9 @@ static const struct column columns[] = {
     {"gaps", "1||NA|null|#DIV/0!|n/a|-|---|unavailable|\\N|NaN", "integer",
      NONE, ','},
     {"a mode among numbers", "21.5|auto", "text", NONE, ','},
-    {"nothing", "|NA|", "empty", NONE, ','},
+    {"nothing", "|NaN|", "empty", NONE, ','},
+    {"a region", "|NA|", "text", NONE, ','},
+    {"errors of spreadsheets", "#DEEL/0!|Err:502|####|1", "integer", "1", ','},
     {"words", "open|closed|none", "text", NONE, ','},
 };
 

@@ -102,18 +102,6 @@ static int write_text(void *context, const void *bytes, size_t size) {
                               &cat->from.fault);
 }
 
-static void say_dataset_notice(void *context, const struct qres_error *notice) {
-    const char *remedy = strstr(notice->text, UNCONVERTED_REMEDY);
-
-    (void)context;
-    if (remedy != NULL) {
-        say("%.*s; print a single file to see the original text",
-            (int)(remedy - notice->text), notice->text);
-    } else {
-        say("%s", notice->text);
-    }
-}
-
 static int open_dataset(struct cat *cat, const struct options *options) {
     struct qres_input *inputs = calloc(options->operand_count, sizeof *inputs);
     const struct qres_dataset_plan plan = {
@@ -136,7 +124,7 @@ static int open_dataset(struct cat *cat, const struct options *options) {
         }
     }
     how.prior = options->prior;
-    how.notice = options->quiet ? reading_say_warning : say_dataset_notice;
+    how.notice = options->quiet ? reading_say_warning : say_any_notice;
     if (result == QRES_OK) {
         result = qres_dataset_open_plan(&cat->dataset, &plan, &how, NULL);
     }

@@ -115,8 +115,6 @@ def visible(text: str) -> str:
 
 def own_words(text: str) -> str:
     """Renames command-line options to arguments, except in a quoted command."""
-    text = text.replace("select the column with QRES_AS_TEXT to read them",
-                        "Table.text(name) returns the original text")
     return OPTION.sub(
         lambda found: found[1].replace("-", "_") if found[1] else found[0], text)
 
@@ -127,8 +125,6 @@ ARGUMENT = re.compile(r"(?<= )(?:(columns|header|level|sheet|skip|text|threads|t
 
 def as_options(text: str) -> str:
     """Renames the arguments of `convert` to the options of its command."""
-    text = text.replace("Table.text(name) returns the original text",
-                        "to keep them, name the column in text=")
     return ARGUMENT.sub(lambda found: "--" + (found[1] or found[2]).replace("_", "-"),
                         text.replace(" replace=True ", " -f "))
 

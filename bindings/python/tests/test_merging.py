@@ -90,15 +90,19 @@ def test_replacing_keeps_the_index_and_zone(directory):
     same(read("a.qres"), days[0])
 
 
-def test_a_string_that_becomes_null_is_reported(directory):
+def test_na_is_null_only_among_numbers(directory):
     os.chdir(directory)
-    qres.write("a.qres", day(1, region="NA"))
-    read("a.qres").to_csv("b.csv", index=False)
-    with warnings.catch_warnings(record=True) as notices:
-        warnings.simplefilter("always")
-        qres.merge("a.qres", "b.csv", update=True)
-    assert any('NA as null in the text column "region"' in str(one.message)
-               for one in notices), notices
+    qres.write("a.qres", day(1, region="EU", code="x", level=1.5))
+    new = day(2, region="NA", code=["1", "NA"] * 12, level="NA")
+    new.to_csv("b.csv", index=False)
+    shutil.copy("a.qres", "c.qres")
+    with noticed("not their text"):
+        qres.merge("a.qres", "b.csv")
+    subprocess.run([sys.argv[2], "append", "-q", "c.qres", "b.csv"], check=True)
+    for path in "a.qres", "c.qres":
+        found = read(path).iloc[24:]
+        assert found.region.tolist() == ["NA"] * 24 and found.level.isna().all()
+        assert found.code.tolist() == ["1", "NA"] * 12
 
 
 def test_types_widen_and_text_is_converted(directory):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""test_number_meaning.py: counters, units, decimal marks and unconverted cells.
+"""test_number_meaning.py: counters, units, decimal marks, nulls and zeros.
 
 Usage: test_number_meaning.py TREE QRES. One TAP row a test.
 """
@@ -66,25 +66,83 @@ def test_possible_thousands_are_text(tmp_path):
     for first in (100, 900, 990):
         cells = [f"{first + 7 * i:,}".replace(",", ".") for i in range(300)]
         table = qres.open(write_csv(tmp_path / "a.csv", cells))
-        with noticed("ambiguous decimal mark"):
-            assert READERS[1](table, "v") == cells
+        assert READERS[1](table, "v") == cells
         table = qres.open(write_csv(tmp_path / "a.csv", ["0.125", *cells]))
         assert READERS[1](table, "v")[1:] == [float(cell) for cell in cells]
 
 
-def test_unconverted_cells_are_reported(tmp_path):
+def forms(folder, cells, name="v"):
+    """The same rows as one file, as daily files, and after appends."""
+    folder.mkdir()
+    size = len(cells) // 3
+    days = [write_csv(folder / f"{i}.csv", cells[i * size:][:size], name, day=i + 1)
+            for i in range(3)]
+    grown = folder / "grown.qres"
+    subprocess.run([sys.argv[2], "compress", "-q", days[0], "-o", grown], check=True)
+    for day in days[1:]:
+        subprocess.run([sys.argv[2], "append", "-q", grown, day], check=True)
+    return write_csv(folder / "all.csv", cells, name), days, grown
+
+
+def expect_everywhere(folder, cells, expected, name="v"):
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", ".*read as text")
+        for source in forms(folder, cells, name):
+            found = READERS[2](qres.open(source), name)
+            assert found == expected, (source, name, cells[0], cells[150])
+
+
+def test_a_rare_value_makes_the_column_text(tmp_path):
+    for i, (pattern, rare) in enumerate([
+            ("{} W", "1.02 kW"), ("{}", "5 kW"), ("{}.5", "<0.5"), ("{}.5", "2,5"),
+            ("{},5", "2.5"), ("{},5", "25.212"), ("{},5", "1,234,567"),
+            ("{}.5", "2025-01-01 10:00"), ("{}", "(7)"), ("{}", "00712")]):
+        cells = [pattern.format(k % 17) for k in range(300)]
+        cells[150], cells[20], cells[290] = rare, "NA", "ERR"
+        expect_everywhere(tmp_path / str(i), cells, cells)
+
+
+def test_the_value_is_named_and_can_be_overridden(tmp_path):
     cells = [f"{i}.5 W" for i in range(900)]
-    cells[50], cells[60], cells[70], cells[80] = "1.02 kW", "−0.4 W", "<0.5 W", "NA"
-    table = qres.open(write_csv(tmp_path / "a.csv", cells))
+    cells[40], cells[50], cells[60] = "ERR", "1.02 kW", "−0.4 W"
+    path = write_csv(tmp_path / "a.csv", cells)
     for read in READERS:
-        with warnings.catch_warnings(record=True) as caught:
-            warnings.simplefilter("always", qres.Notice)
-            values = read(table, "v")
-        (text,) = [str(one.message) for one in caught if one.category is qres.Notice]
-        assert '"v": 2 cells, such as "1.02 kW"' in text and "Table.text" in text
-        assert values[60] == -0.4
-        assert all(values[i] is None or np.isnan(values[i]) for i in (50, 70, 80))
-    assert table.text("v")[:80].tolist() == cells[:80]
+        with noticed('cells such as "1.02 kW"'):
+            assert read(qres.open(path), "v") == cells
+    with noticed('2 cells, such as "ERR"'):
+        values = READERS[2](qres.open(path, column_types={"v": "real"}), "v")
+    assert [values[i] for i in (0, 40, 50, 60)] == [0.5, None, None, -0.4]
+
+
+def test_words_and_errors_among_numbers_are_null(tmp_path):
+    for i, word in enumerate(["ERR", "low", "#DIV/0!", "#¡DIV/0!", "Err:502", "####",
+                              "-1.#IND", "NA"]):
+        cells = [word if k == 150 else k + 0.5 for k in range(300)]
+        expect_everywhere(tmp_path / str(i), cells,
+                          [None if cell == word else cell for cell in cells])
+
+
+def test_only_an_empty_cell_is_null_in_text(tmp_path):
+    cells = ["DE", "NA", "", "null", "\\N", "NaN"] * 50
+    expect_everywhere(tmp_path / "words", cells, [cell or None for cell in cells])
+    expect_everywhere(tmp_path / "region", ["NA"] * 300, ["NA"] * 300)
+    expect_everywhere(tmp_path / "nan", ["NaN"] * 300, [None] * 300)
+    for i, (first, other, expected) in enumerate([
+            ("NA", 1.5, None), ("NA", "EU", "NA"), ("NaN", "EU", "NaN")]):
+        expect_everywhere(tmp_path / str(i), [first] * 100 + [other] * 200,
+                          [expected] * 100 + [other] * 200)
+
+
+def test_readings_lose_their_zeros_and_identifiers_keep_them(tmp_path):
+    numbers = [i * 7 % 60 for i in range(300)]
+    for name, pattern in [("dir", "03d"), ("class_1", "03d"), ("co2", "04d"),
+                          ("energy", "06d"), ("temp", "05.2f"), ("v", "+05d")]:
+        cells = [format(one, pattern) for one in numbers]
+        expect_everywhere(tmp_path / name, cells, numbers, name)
+    for name, pattern in [("zip", "05d"), ("station_id", "03d"), ("code", "02d"),
+                          ("serial", "06d"), ("hhmm", "04d"), ("customer", "05d")]:
+        cells = [format(one, pattern) for one in numbers]
+        expect_everywhere(tmp_path / name, cells, cells, name)
 
 
 def test_text_has_the_words_that_are_read_as_null(tmp_path):
@@ -100,11 +158,11 @@ def test_null_markers_are_not_reported(tmp_path):
         assert read(table, "v")[4:] == cells[4:]
 
 
-def test_a_sole_word_among_numbers_is_reported(tmp_path):
-    for cells in ["MM", "MM", "1.5"] * 30, ["Bad Input"] * 300 + ["7", "8"]:
-        with noticed(f'"{cells[0]}" are not numbers'):
-            assert list(qres.open(write_csv(tmp_path / "a.csv", cells))["v"]) == cells
-    for codes in ["pump", *cells], ["ARMED"] * 9 + ["0"] * 2, ["MM"] * 9:
+def test_frequent_words_make_the_column_text(tmp_path):
+    cells = ["MM", "2.5", "1.5"] * 30
+    with noticed('cells such as "MM"'):
+        assert list(qres.open(write_csv(tmp_path / "a.csv", cells))["v"]) == cells
+    for codes in ["on", "off"] * 50 + ["7", "8"], ["ARMED"] * 9 + ["0"] * 2, ["MM"] * 9:
         assert qres.open(write_csv(tmp_path / "a.csv", codes))["v"].tolist() == codes
 
 

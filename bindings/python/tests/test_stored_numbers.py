@@ -91,7 +91,7 @@ def test_repeated_cells_match_cells_read_by_row(folder):
             results.append((values, [str(one.message) for one in caught]))
         assert results[0] == results[1], (head, results[0][1], results[1][1])
         messages += results[0][1]
-    for phrase in "read as text", "the last row", "could not be converted":
+    for phrase in "read as text", "could not be converted":
         assert any(phrase in one for one in messages), phrase
 
 

@@ -13,6 +13,7 @@
 #include "fault.h"
 #include "input.h"
 #include "number_table.h"
+#include "open_file.h"
 #include "qres/file.h"
 #include "sample_set.h"
 #include "source_format.h"
@@ -164,7 +165,8 @@ static int load_numeric_times(struct number_table *table, uint32_t field,
 static int load_series(struct number_table *table, struct u32_array *fields,
                        struct fault *fault) {
     for (uint32_t i = 0; i < table->field_count; i++) {
-        if (table->fields[i].kind < QRES_TEXT) {
+        if (table->fields[i].kind < QRES_TEXT ||
+            files_spells_numbers(table->file, i)) {
             RETURN_IF_ERROR(ARRAY_PUSH(fields, i));
         }
     }

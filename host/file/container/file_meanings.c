@@ -123,6 +123,8 @@ int file_meanings_read(struct file_meanings *meanings, struct input *in,
         group_index_read(&index, in, GROUP_INDEX_NO_COLUMN, &ignored) ==
             QRES_OK) {
         result = take_places(meanings, &reader, &index, fault);
+        meanings->known.has_null_words |=
+            meanings->known.is_json || index.fields_offset != 0;
     } else if (ignored.result == QRES_E_MEMORY) {
         result = fault_memory(fault);
     }

@@ -201,7 +201,7 @@ static bool has_only_words(const struct qres_file *file, uint32_t index,
         return false;
     }
     rest = *counts = count_column_cells(file, index);
-    if (rest.count[COUNT_WORD] + rest.count[COUNT_OTHER] == 0 ||
+    if ((rest.count[COUNT_WORD] == 0 && !meaning->is_vacant) ||
         rest.count[COUNT_STRING] != 0) {
         return false;
     }
@@ -212,10 +212,11 @@ static bool has_only_words(const struct qres_file *file, uint32_t index,
     for (uint32_t i = 0; rest.count[COUNT_NUMBER] != 0 && i < all->count; i++) {
         qres_meaning_counts_mark(&all->known.counts[i], &marks);
     }
-    rest.count[COUNT_WORD] = rest.count[COUNT_OTHER] = rest.names = 0;
+    rest.count[COUNT_WORD] = rest.names = 0;
     qres_meaning_counts_decide(&rest, &marks, numbers);
     qres_meaning_drop_epoch(numbers);
     qres_meaning_heed(numbers, name.text, name.size);
+    qres_meaning_keep_values(numbers, &rest, name);
     return numbers->kind != QRES_MEANING_TEXT &&
            numbers->kind != QRES_MEANING_TIME;
 }
@@ -234,7 +235,7 @@ void dataset_schema_apply(const struct dataset_schema *schema,
         struct qres_meaning_counts counts;
         struct qres_meaning numbers;
 
-        if (index != COLUMN_NONE && schema->fields.items[i].kind < QRES_TEXT &&
+        if (index != COLUMN_NONE && schema->fields.items[i].kind != QRES_TEXT &&
             has_only_words(file, index, &counts, &numbers)) {
             make_numeric(&file->fields[index], &numbers);
             if (numbers.kind == QRES_MEANING_EMPTY) {
@@ -256,9 +257,10 @@ void dataset_schema_finish(struct dataset_schema *schema) {
         struct qres_meaning pooled;
 
         qres_meaning_counts_decide(&traits->cells, &marks, &pooled);
-        if (traits->has_words &&
-            (pooled.kind == QRES_MEANING_TEXT || field->kind >= QRES_TEXT ||
-             schema->types.items[i].type != QRES_LOGICAL_PLAIN)) {
+        if ((traits->has_markers && !traits->has_type) ||
+            (traits->has_words &&
+             (pooled.kind == QRES_MEANING_TEXT || field->kind >= QRES_TEXT ||
+              schema->types.items[i].type != QRES_LOGICAL_PLAIN))) {
             field->kind = QRES_TEXT;
             field->zone = NULL;
             schema->types.items[i] = (struct qres_logical){0};
@@ -305,7 +307,6 @@ int dataset_add_refusal(struct qres_dataset *dataset, const char *reason) {
                : ARRAY_PUSH(&dataset->refusals, kept);
 }
 
-/* Scans report the words that they read as null. */
 int dataset_schema_report(struct qres_dataset *dataset) {
     for (uint32_t i = 0; i < dataset->info.field_count; i++) {
         const struct column_traits *traits = &dataset->schema.traits.items[i];
@@ -475,12 +476,13 @@ static void merge_column(struct merged_column column, uint32_t index,
     bool has_values = !is_null && file->info.row_count != 0 &&
                       (meaning == NULL || meaning->kind != QRES_MEANING_EMPTY);
 
-    if (has_values) {
+    if (has_values && (meaning == NULL || !meaning->is_vacant)) {
         compare_column_values(column,
                               name_values(field.kind, &file->types[index]));
     }
     if (!is_alone && has_only_words(file, index, &counts, &numbers)) {
-        column.traits->has_words = true;
+        column.traits->has_markers |= meaning->is_vacant;
+        column.traits->has_words |= !meaning->is_vacant;
         meaning = &numbers;
         make_numeric(&field, meaning);
         has_values = numbers.kind != QRES_MEANING_EMPTY;
@@ -488,7 +490,6 @@ static void merge_column(struct merged_column column, uint32_t index,
         counts = file->printer.meanings.known.counts[index];
     }
     pooled[COUNT_WORD] += counts.count[COUNT_WORD];
-    pooled[COUNT_OTHER] += counts.count[COUNT_OTHER];
     pooled[COUNT_NUMBER] += has_values && counts.count[COUNT_NUMBER] == 0
                                 ? file->info.row_count
                                 : counts.count[COUNT_NUMBER];

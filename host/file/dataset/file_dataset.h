@@ -133,10 +133,11 @@ struct column_traits {
     const char *values; /* such as "numbers"; NULL: all were null */
     bool has_type;      /* otherwise its type is only a placeholder */
     bool has_words;     /* they made it text in some file */
+    bool has_markers;   /* some file has only words such as NA */
     bool has_cell_unit; /* a text table has set `cell_unit` */
     uint8_t cell_unit;  /* written in the cells; 0: none */
     char decimal_mark;  /* of the first text table with fractions; or 0 */
-    struct qres_meaning_counts cells; /* only numbers, words and others */
+    struct qres_meaning_counts cells; /* only numbers and words */
     struct column_needs needs;
     struct column_conflict type;
     struct column_conflict spelling;

@@ -749,7 +749,6 @@ struct typed_merge {
     bool trusts_first;    /* its rows fit its types, so this pass skips them */
     uint32_t row_numbers; /* their column; or COLUMN_NONE */
     bool has_reported_index;
-    bool has_reported_word;
     uint32_t frame; /* see struct merge_label */
     /* The input that is being read: */
     size_t input;

@@ -269,30 +269,6 @@ static int report_rounding(struct typed_merge *typed, uint32_t field,
                         typed->file->fields[field].name, typed->file->name);
 }
 
-/* pandas does not quote the string NA, which may be a region's code. */
-static int report_null_word(struct typed_merge *typed, uint32_t field) {
-    const struct qres_cells *cells = &typed->texts->batch.cells[field];
-    const struct batch_column *column = &typed->texts->columns.of[field];
-
-    for (size_t row = 0;
-         !typed->has_reported_word && row < typed->texts->batch.row_count;
-         row++) {
-        const char *word = (const char *)cells->values + cells->offsets[row];
-        int size = (int)(cells->offsets[row + 1] - cells->offsets[row]);
-
-        if (column->marks.data[row] == 0 && size != 0 && word[0] > ' ') {
-            typed->has_reported_word = true;
-            return merge_notice(
-                typed->merge,
-                DATASET_WARNING
-                "stored %.*s as null in the text column "
-                "\"%.60s\"; quote it in %.120s if it is a value",
-                size, word, typed->file->fields[field].name, typed->file->name);
-        }
-    }
-    return QRES_OK;
-}
-
 static struct batch_view view_field_texts(const struct typed_merge *typed,
                                           uint32_t field) {
     const struct qres_meaning *meaning =
@@ -522,10 +498,6 @@ int typed_merge_conform(struct typed_merge *typed) {
                             ? reject_merged_value(typed, i, row)
                             : result);
         RETURN_IF_ERROR(report_rounding(typed, i, &type));
-        if (type.kind == QRES_TEXT && typed->texts != NULL &&
-            merge_corrects_rows(typed->merge)) {
-            RETURN_IF_ERROR(report_null_word(typed, i));
-        }
     }
     for (uint32_t i = 0; i < typed->merge->keys.count; i++) {
         RETURN_IF_ERROR(put_key_value(typed, i, count));

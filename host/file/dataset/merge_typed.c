@@ -156,21 +156,35 @@ static int next_merged_batch(struct qres_rows *rows, struct fault *fault) {
     return result;
 }
 
-/* Readers return a word such as ERR as null, but with its text. */
-static int expose_null_words(struct qres_rows *texts) {
-    size_t count = (size_t)texts->batch.row_count;
+/*
+ * The type of the result decides which words are null: in strings none, and
+ * elsewhere those such as NA, but not ERR, which would be lost for good.
+ */
+static int mark_null_words(const struct typed_merge *typed,
+                           struct qres_rows *rows) {
+    bool has_null_words = rows->printer.meanings.known.has_null_words;
+    size_t count = (size_t)rows->batch.row_count;
 
-    for (uint32_t i = 0; i < texts->columns.count; i++) {
-        struct batch_column *column = &texts->columns.of[i];
+    for (uint32_t i = 0; i < rows->columns.count; i++) {
+        struct batch_column *column = &rows->columns.of[i];
+        bool is_string =
+            typed->places[i] == COLUMN_NONE ||
+            typed->schema.fields[typed->places[i]].kind == QRES_TEXT;
 
-        for (size_t row = 0; row < count; row++) {
-            column->marks.data[row] =
-                column->marks.data[row] != 0 ||
-                !qres_survey_is_absent(
-                    qres_cell_trim(bytes_of_value(column, row), " \t", " \t"));
+        for (size_t row = 0; column->kind == QRES_TEXT && row < count; row++) {
+            struct qres_cell cell = bytes_of_value(column, row);
+            uint8_t *mark = &column->marks.data[row];
+
+            if (is_string && !has_null_words) {
+                *mark |= cell.size != 0;
+            } else {
+                *mark =
+                    (*mark != 0 && has_null_words) ||
+                    !qres_survey_is_absent(qres_cell_trim(cell, " \t", " \t"));
+            }
         }
     }
-    return batch_columns_lend(&texts->columns, count);
+    return batch_columns_lend(&rows->columns, count);
 }
 
 /* `end` is 0 for the end of the file. */
@@ -200,8 +214,10 @@ static int read_input_batches(struct typed_merge *typed, typed_merge_step *step,
         }
         QRES_ASSERT(typed->texts == NULL || typed->texts->batch.row_count ==
                                                 typed->values->batch.row_count);
-        RETURN_IF_ERROR(typed->texts != NULL ? expose_null_words(typed->texts)
-                                             : QRES_OK);
+        if (typed->texts != NULL) {
+            RETURN_IF_ERROR(mark_null_words(typed, typed->texts));
+            RETURN_IF_ERROR(mark_null_words(typed, typed->values));
+        }
         RETURN_IF_ERROR(step(typed));
     }
     malformed = typed->values->batch.left_out;

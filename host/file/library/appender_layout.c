@@ -280,7 +280,10 @@ static int put_text_row(struct qres_appender *appender,
             result = check_text_value(&printed->type, &value);
             result = result == QRES_OK
                          ? csv_put_cell(&layout->writer, field, printed, &value,
-                                        layout->width == 1, out)
+                                        layout->width == 1 &&
+                                            layout->writer.fields[field].kind !=
+                                                QRES_TEXT,
+                                        out)
                          : result;
         }
         if (result == QRES_OK) {

@@ -140,9 +140,13 @@ static void find_kinds(struct qres_file *file, const char *letters) {
 
     for (uint32_t i = 0; letters != NULL && i < printer->column_count; i++) {
         if (NATIVE_ONLY(i < printer->meanings.count)) {
-            printer->meanings.known.of[i].is_padded = false;
-            if (printer->meanings.known.of[i].is_declared) {
+            struct qres_meaning *meaning = &printer->meanings.known.of[i];
+
+            if (meaning->is_declared) {
                 continue;
+            }
+            if (meaning->is_vacant) {
+                meaning->kind = QRES_MEANING_EMPTY;
             }
             if (letters[i] == FIELDS_NOTE_TEXT) {
                 file_meanings_confirm_text(&printer->meanings, i);
@@ -272,6 +276,8 @@ static int keep_texts(struct qres_file *file, uint32_t index) {
         result = keep(file, unit, &file->fields[index].unit);
     }
     if (result == QRES_OK && is_table &&
+        (file->fields[index].kind != QRES_TEXT ||
+         printer->meanings.known.has_null_words) &&
         printer->table.group.column[index].shape.absent) {
         const struct qres_affix *missing =
             &printer->table.group.column[index].shape.missing;

@@ -17,10 +17,6 @@
 #include "table_batch.h"
 
 #define KNOWN_BITS_MAX 12 /* of the cache for a column without a dictionary */
-#define TALLY_BITS     6
-#define TALLY_MAX      ((1u << TALLY_BITS) - 1)
-
-_Static_assert(TALLY_BITS *(CELL_EFFECT_VARIES - 1) < 64, "tally");
 
 /* ---- single cells ------------------------------------------------------- */
 
@@ -49,7 +45,9 @@ static bool is_lost_number(const struct qres_rows *rows, uint32_t index,
         return qres_number_text_read(&figure, cell, false, number) ||
                qres_number_text_read(&figure, cell, true, number);
     }
-    return unconverted_is_notable(&rows->printer, index, cell);
+    /* A word is an ordinary null, unless the user declared the type. */
+    return (meaning->is_declared || qres_cell_has_digit(cell)) &&
+           unconverted_is_notable(&rows->printer, index, cell);
 }
 
 /* A time of day or a duration in a text table. */
@@ -121,6 +119,19 @@ static bool parse_stored_cell(const struct qres_rows *rows, uint32_t index,
     return true;
 }
 
+/* A value becomes null only if the caller or the user asked for numbers. */
+static int add_unconverted(struct qres_rows *rows, uint32_t index,
+                           struct qres_cell cell) {
+    bool is_time = is_time_field(rows, index);
+
+    rows->counts.text_cells++;
+    return is_time || rows->as == QRES_AS_F64
+               ? unconverted_add(&rows->unconverted, &rows->printer, index,
+                                 cell, is_time)
+               : unconverted_add_declared(&rows->unconverted, &rows->printer,
+                                          index, cell);
+}
+
 static int take_stored_cell(struct qres_rows *rows, uint32_t index,
                             struct batch_column *column) {
     struct printer *printer = &rows->printer;
@@ -128,7 +139,7 @@ static int take_stored_cell(struct qres_rows *rows, uint32_t index,
     struct series_value value;
 
     if (column->kind == QRES_TEXT) {
-        uint8_t mark = !qres_meaning_is_null(rows->meanings[index], cell);
+        uint8_t mark = !printer_is_null(printer, rows->meanings[index], cell);
 
         if (NATIVE_ONLY(rows->as == QRES_AS_IS)) {
             RETURN_IF_ERROR(
@@ -142,9 +153,7 @@ static int take_stored_cell(struct qres_rows *rows, uint32_t index,
         return qres_buffer_put(&column->marks, &mark, 1);
     }
     if (!parse_stored_cell(rows, index, cell, &value)) {
-        rows->counts.text_cells++;
-        RETURN_IF_ERROR(unconverted_add(&rows->unconverted, printer, index,
-                                        cell, is_time_field(rows, index)));
+        RETURN_IF_ERROR(add_unconverted(rows, index, cell));
     }
     return batch_column_put(column, &value);
 }
@@ -166,9 +175,8 @@ static int take_stored_row(void *context) {
 /* A cell that was converted. Zeroed: none. */
 struct known_cell {
     int64_t cell;
-    uint64_t tally; /* 1 in the field of its enum cell_effect */
-    uint32_t size;  /* of its text, plus 1 */
-    uint32_t code;  /* its row in rows->stored */
+    uint32_t size; /* of its text, plus 1 */
+    uint32_t code; /* its row in rows->stored */
 };
 
 /* Fills rows->stored with distinct values, and rows->codes with the rows. */
@@ -180,7 +188,6 @@ struct column_walk {
     size_t last;
     unsigned hash_bits; /* 0: cells are indices of words */
     size_t room;        /* bytes of text that the row group may still have */
-    uint32_t repeats[CELL_EFFECT_VARIES];
 };
 
 /* A dictionary has an entry for each word, and the last one for null. */
@@ -198,6 +205,7 @@ static int convert_cell(struct column_walk *walk, uint32_t row,
     const struct qres_dialect *dialect = &printer->table.dialect;
     int64_t stored = walk->cells.column->cells[row];
     uint32_t code = (uint32_t)batch_column_rows(&rows->stored);
+    uint64_t unconverted = rows->counts.text_cells;
     uint8_t text[QRES_SHAPE_CELL_MAX];
     struct qres_cell cell;
 
@@ -212,25 +220,17 @@ static int convert_cell(struct column_walk *walk, uint32_t row,
         return QRES_E_LIMIT;
     }
     walk->room -= cell.size;
-    rows->unconverted.effect = CELL_EFFECT_NONE;
     RETURN_IF_ERROR(printer_set_cell(printer, walk->index, cell));
     RETURN_IF_ERROR(take_stored_cell(rows, walk->index, &rows->stored));
-    if (!is_escape && rows->unconverted.effect != CELL_EFFECT_VARIES) {
+    /* An unconverted cell is counted each time that it occurs. */
+    if (!is_escape && rows->counts.text_cells == unconverted) {
         walk->known[place_cell(stored, walk->hash_bits, walk->last)] =
-            (struct known_cell){stored,
-                                (uint64_t)1
-                                    << TALLY_BITS * (CELL_EFFECT_VARIES - 1 -
-                                                     rows->unconverted.effect),
-                                (uint32_t)cell.size + 1, code};
+            (struct known_cell){stored, (uint32_t)cell.size + 1, code};
     }
     return ARRAY_PUSH(&rows->codes, code);
 }
 
-/*
- * Takes rows with known cells, and returns the first that it did not take.
- * Counters in memory would stall the loop, so each effect has a field of one
- * word. That of CELL_EFFECT_NONE is the highest, and may overflow.
- */
+/* Takes rows with known cells, and returns the first that it did not take. */
 static inline size_t take_known(struct column_walk *walk, size_t row,
                                 size_t end, unsigned hash_bits) {
     const struct known_cell *known = walk->known;
@@ -241,29 +241,19 @@ static inline size_t take_known(struct column_walk *walk, size_t row,
     size_t last = walk->last;
     size_t room = walk->room;
 
-    for (size_t stop = row; row == stop && row < end;) {
-        uint64_t tally = 0;
+    for (; row < end; row++) {
+        const struct known_cell *own =
+            &known[place_cell(cells[row], hash_bits, last)];
+        size_t size = own->size - 1u;
 
-        stop = end - row < TALLY_MAX ? end : row + TALLY_MAX;
-        for (; row < stop; row++) {
-            const struct known_cell *own =
-                &known[place_cell(cells[row], hash_bits, last)];
-            size_t size = own->size - 1u;
-
-            if (mask[row] == 0) {
-                continue;
-            }
-            if (own->cell != cells[row] || size > room) {
-                break;
-            }
-            room -= size;
-            tally += own->tally;
-            *out++ = own->code;
+        if (mask[row] == 0) {
+            continue;
         }
-        for (unsigned i = CELL_EFFECT_VARIES - 1; i != 0;
-             i--, tally >>= TALLY_BITS) {
-            walk->repeats[i] += (uint32_t)tally & TALLY_MAX;
+        if (own->cell != cells[row] || size > room) {
+            break;
         }
+        room -= size;
+        *out++ = own->code;
     }
     codes->count = (size_t)(out - codes->items);
     walk->room = room;
@@ -272,28 +262,19 @@ static inline size_t take_known(struct column_walk *walk, size_t row,
 
 static int walk_column(struct column_walk *walk) {
     const struct qres_roll *escapes = &walk->cells.escapes;
-    struct qres_rows *rows = walk->rows;
-    size_t row_count = rows->printer.group_rows;
-    uint64_t most =
-        unconverted_repeat(&rows->unconverted, walk->index, walk->repeats);
+    size_t row_count = walk->rows->printer.group_rows;
 
-    for (size_t row = 0; row < row_count;) {
+    for (size_t row = 0; row < row_count; row++) {
         size_t escape = escapes->next < escapes->count
                             ? escapes->rows.items[escapes->next]
                             : row_count;
-        size_t end = escape - row < most ? escape : row + (size_t)most;
-        size_t first = row;
 
         row = walk->hash_bits == 0
-                  ? take_known(walk, row, end, 0)
-                  : take_known(walk, row, end, walk->hash_bits);
-        if (row == first) {
+                  ? take_known(walk, row, escape, 0)
+                  : take_known(walk, row, escape, walk->hash_bits);
+        if (row < row_count) {
             RETURN_IF_ERROR(convert_cell(walk, (uint32_t)row, row == escape));
-            row++;
         }
-        rows->counts.text_cells += walk->repeats[CELL_EFFECT_LOST];
-        most =
-            unconverted_repeat(&rows->unconverted, walk->index, walk->repeats);
     }
     return QRES_OK;
 }

@@ -187,8 +187,14 @@ static uint64_t returned_kind(const struct qres_rows *rows, uint32_t column) {
     return files_kind(field, rows->as);
 }
 
+static const struct qres_meaning plain_text = {.kind = QRES_MEANING_TEXT};
+
+void files_rows_keep_text(struct qres_rows *rows, uint32_t index) {
+    rows->fields[index].kind = QRES_TEXT;
+    rows->meanings[index] = &plain_text;
+}
+
 static int open_columns(struct qres_rows *rows) {
-    static const struct qres_meaning text = {.kind = QRES_MEANING_TEXT};
     const struct printer *printer = &rows->printer;
     size_t room = (size_t)printer->chosen_count + 1;
 
@@ -218,7 +224,7 @@ static int open_columns(struct qres_rows *rows) {
         rows->meanings[i] =
             meaning == NULL || (rows->fields[i].kind == QRES_TEXT &&
                                 rows->file->fields[index].kind == QRES_TEXT)
-                ? &text
+                ? &plain_text
                 : meaning;
     }
     return batch_columns_reset(&rows->columns, rows->fields,

@@ -59,6 +59,8 @@ int files_rows_open(const struct qres_file *file,
                     const struct qres_selection *selection, bool is_export,
                     struct qres_rows **rows, struct fault *fault);
 int files_rows_next(struct qres_rows *rows);
+/* Returns the cells of a column of a text table as strings, even NA. */
+void files_rows_keep_text(struct qres_rows *rows, uint32_t index);
 
 /* An iterator for files_rows_decode, without filters or threads. */
 int files_rows_open_columns(const struct qres_file *file,

@@ -105,7 +105,11 @@ static bool add_text_cell(const struct column_numbers *numbers,
     if (mark != 0) {
         statistics_add(out, scalar_of_bits(numbers->kind, bits, 0));
     }
-    return result == QRES_OK || result == QRES_E_RANGE; /* read as null */
+    /* Other cells are null, unless reading them fails. */
+    return result == QRES_OK ||
+           (result == QRES_E_RANGE &&
+            (batch_is_time(numbers->kind) ||
+             (numbers->meaning != NULL && numbers->meaning->is_declared)));
 }
 
 static bool add_escaped_cells(const struct column_numbers *numbers,

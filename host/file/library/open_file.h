@@ -103,7 +103,7 @@ struct qres_file {
     const char *blamed; /* the same of its prior's file; or NULL */
 };
 
-/* Whether a text column consists of JSON strings that spell numbers. */
+/* Whether a text column has numbers, as JSON strings or with few others. */
 static inline bool files_spells_numbers(const struct qres_file *file,
                                         uint32_t field) {
     const struct qres_meaning *meaning =

@@ -100,8 +100,9 @@ static int open_scan_decoder(struct scan_cursor *cursor, bool is_tested,
         /* Cells keep their text if another file makes the column strings. */
         if (decoder->positions[i] != NOT_DECODED &&
             plan->columns[i].type.kind == QRES_TEXT &&
+            plan->table.fields[plan->columns[i].field].kind == QRES_TEXT &&
             cursor->file->printer.source.kind == SOURCE_CSV) {
-            decoder->rows->fields[decoder->positions[i]].kind = QRES_TEXT;
+            files_rows_keep_text(decoder->rows, decoder->positions[i]);
         }
     }
     return result;

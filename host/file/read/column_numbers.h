@@ -60,16 +60,4 @@ int column_numbers_parse(const struct column_numbers *numbers,
 bool column_numbers_bound(const struct column_numbers *numbers,
                           const struct qres_shape *shape, int64_t ends[2]);
 
-/* ==== Text doubts (text_doubts.c) ========================================= */
-
-/*
- * Finds text columns that were probably meant to be numbers. Rules:
- * spec/inference.md. The cells are classified as they are read, so
- * the result never changes a type.
- */
-
-/* Each description contains one of these remedies. */
-#define TEXT_DOUBTS_TYPE_REMEDY  " with --column-types"
-#define TEXT_DOUBTS_INPUT_REMEDY " the original file and compress it again"
-
 #endif

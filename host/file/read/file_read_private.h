@@ -198,7 +198,7 @@ bool time_span_place(struct time_span *span, const struct time_key *key,
 
 /* Fills in zeroed meanings. Returns 0 or QRES_E_MEMORY. */
 int schema_record_meanings(const struct schema_record *record,
-                           const struct qres_dialect *dialect,
+                           const struct table_restorer *table, bool is_json,
                            struct file_meanings *meanings);
 
 /* ==== Time warning (time_warning.c) ======================================= */
@@ -219,59 +219,5 @@ bool selection_covers_place(const struct printer *printer,
                             const struct group_place *place);
 bool selection_has_place_by_time(const struct printer *printer,
                                  const struct group_place *place);
-
-/* ==== Text doubts (text_doubts.c) ========================================= */
-
-#define TEXT_DOUBTS_QUOTE_SIZE 64
-
-enum text_class {
-    TEXT_CLASS_NUMBER,
-    TEXT_CLASS_TIME,
-    TEXT_CLASS_MARKED,   /* a number with '.' or ',' */
-    TEXT_CLASS_NEGATIVE, /* (1.5) and 1.5- */
-    TEXT_CLASS_UNIT,     /* a number with another unit than the column's */
-    TEXT_CLASS_SUFFIX,   /* 4.1 furlongs */
-    TEXT_CLASS_ROW,      /* several delimited values */
-    TEXT_CLASS_OTHER,
-    TEXT_CLASS_COUNT
-};
-
-/* Of one column. Zeroed: no cells. */
-struct text_doubts {
-    uint64_t counts[TEXT_CLASS_COUNT];
-    char examples[TEXT_CLASS_COUNT][TEXT_DOUBTS_QUOTE_SIZE];
-    uint64_t totals;                   /* cells such as "Total" */
-    char last[TEXT_DOUBTS_QUOTE_SIZE]; /* the last cell, if it is one */
-    bool has_several_integers; /* TEXT_CLASS_NUMBER has distinct cells */
-    bool has_several_words;    /* so has TEXT_CLASS_OTHER */
-    bool has_role;          /* the next is set; both outlast text_doubts_move */
-    bool has_key_name;      /* that of an identifier or a time */
-    bool is_open;           /* the following fields are set */
-    bool is_settled;        /* further cells are not classified */
-    bool is_identifier;     /* by its name */
-    bool is_padded;         /* as in struct qres_meaning */
-    bool is_mixed;          /* likewise */
-    bool is_mark_ambiguous; /* see file_meanings_doubts_mark */
-    bool may_have_rows;     /* no column of the table has values */
-};
-
-/* Classifies a cell of a column of text, and returns its enum cell_effect. */
-unsigned text_doubts_add(struct text_doubts *doubts,
-                         const struct file_meanings *meanings, uint32_t column,
-                         struct qres_cell name, struct qres_cell cell);
-/* See unconverted_repeat. */
-uint64_t text_doubts_repeat(struct text_doubts *doubts,
-                            const uint32_t *repeats);
-/* Adds the cells of `from`, which follow those of `to`, and removes them. */
-void text_doubts_move(struct text_doubts *to, struct text_doubts *from);
-
-/* Each writes a warning and returns true, if the cells call for one. */
-bool text_doubts_describe(const struct text_doubts *doubts, const char *name,
-                          char *text, size_t size);
-bool text_doubts_describe_total(const struct text_doubts *doubts,
-                                const char *name, char *text, size_t size);
-
-/* Truncates between characters, and replaces control characters. */
-void text_doubts_quote(struct qres_cell text, char out[TEXT_DOUBTS_QUOTE_SIZE]);
 
 #endif

@@ -163,6 +163,15 @@ int printer_skip_odd_rows(struct printer *printer) {
     return printer->fault->result;
 }
 
+bool printer_is_null(const struct printer *printer,
+                     const struct qres_meaning *meaning,
+                     struct qres_cell cell) {
+    return meaning->kind == QRES_MEANING_TEXT &&
+                   !printer->meanings.known.has_null_words
+               ? cell.size == 0
+               : qres_meaning_is_null(meaning, cell);
+}
+
 struct qres_cell printer_unquote(struct printer *printer, uint32_t index) {
     struct qres_cell cell = printer_cell(printer, index);
 
@@ -455,8 +464,8 @@ static int find_meanings(struct printer *printer, struct fault *fault) {
         return QRES_OK;
     }
     if (printer->record.columns != NULL) {
-        result = schema_record_meanings(
-            &printer->record, &printer->table.dialect, &printer->meanings);
+        result = schema_record_meanings(&printer->record, &printer->table,
+                                        printer->is_json, &printer->meanings);
     } else if (printer->source.kind == SOURCE_CSV &&
                job->format != &csv_format) {
         result =

@@ -207,6 +207,9 @@ static inline struct qres_cell printer_cell(const struct printer *printer,
 /* Makes a stored cell the only one of the current row; 0 or QRES_E_MEMORY. */
 int printer_set_cell(struct printer *printer, uint32_t index,
                      struct qres_cell cell);
+/* Whether a cell is a marker for null in a column with this meaning. */
+bool printer_is_null(const struct printer *printer,
+                     const struct qres_meaning *meaning, struct qres_cell cell);
 /* The string that the cell stands for. It overwrites the cell. */
 struct qres_cell printer_unquote(struct printer *printer, uint32_t index);
 

@@ -53,6 +53,7 @@ void schema_record_close(struct schema_record *record) {
 struct record_stream {
     struct qres_writer *writer; /* NULL: reading */
     struct qres_reader reader;
+    uint8_t revision;
     bool is_short;
     bool is_invalid;
 };
@@ -205,6 +206,9 @@ static void transfer_state(struct record_stream *stream,
     counts->unit = transfer_unit(stream, counts->unit);
     transfer_byte(stream, &counts->digits, 9);
     transfer_count(stream, &counts->names);
+    if (stream->revision > 3 && counts->count[COUNT_LABEL] != 0) {
+        transfer_byte(stream, &counts->padded_width, UINT8_MAX);
+    }
     if (column->time_format[0] != '\0') {
         transfer_count(stream, &column->span.known);
         transfer_count(stream, &column->span.far);
@@ -240,7 +244,7 @@ static void transfer_part(struct record_stream *stream,
     size_t distance = stream->is_short ? (size_t)transfer(stream, 0, start) : 0;
 
     if (distance != 0) {
-        struct record_stream earlier = {0};
+        struct record_stream earlier = {.revision = stream->revision};
 
         qres_reader_init(&earlier.reader,
                          stream->reader.data + start - distance, distance);
@@ -267,6 +271,7 @@ static void transfer_record(struct record_stream *stream,
     }
     transfer_byte(stream, &revision, UINT8_MAX);
     record->revision = revision & (uint8_t)~RECORD_IGNORES_KEY;
+    stream->revision = record->revision;
     record->ignores_key = (revision & RECORD_IGNORES_KEY) != 0;
     transfer_count(stream, &record->row_count);
     if (transfer(stream, count, count) != count || count == 0) {
@@ -284,7 +289,8 @@ static void transfer_record(struct record_stream *stream,
     record->has_state =
         record->has_state && record->revision <= SCHEMA_RECORD_REVISION;
     record->has_counts =
-        record->has_state || (record->revision == SCHEMA_RECORD_REVISION &&
+        record->has_state || (record->revision > RECORD_REVISION_MIN &&
+                              record->revision <= SCHEMA_RECORD_REVISION &&
                               (stream->writer != NULL ||
                                stream->reader.position < stream->reader.size));
     for (uint32_t i = 0; record->has_counts && i < count; i++) {
@@ -460,7 +466,7 @@ int schema_record_read(struct schema_record *record, const struct input *in,
             !has_row_count(in, record->row_count)) {
             schema_record_close(record);
             result = QRES_E_DATA;
-        } else if (record->revision < SCHEMA_RECORD_REVISION &&
+        } else if (record->revision == RECORD_REVISION_MIN &&
                    !NATIVE_ONLY(upgrade_record(record))) {
             schema_record_close(record);
             result = QRES_E_FOUND;
@@ -470,20 +476,50 @@ int schema_record_read(struct schema_record *record, const struct input *in,
     return result;
 }
 
-int schema_record_meanings(const struct schema_record *record,
-                           const struct qres_dialect *dialect,
-                           struct file_meanings *meanings) {
-    int result = qres_meanings_open(&meanings->known, dialect);
+/*
+ * Revision 3 counted neither markers for null nor the width of padded numbers.
+ * The format of the first row group shows both.
+ */
+static void complete_counts(struct qres_meaning_counts *counts,
+                            const struct qres_meaning *meaning,
+                            const struct qres_shape *shape) {
+    if (meaning->kind == QRES_MEANING_EMPTY && shape->absent) {
+        qres_meaning_count_cell(
+            counts,
+            (struct qres_cell){shape->missing.text, shape->missing.size}, 1);
+    }
+    if (meaning->is_padded) {
+        counts->padded_width =
+            shape->kind == QRES_SHAPE_DECIMAL && shape->width > 1 ? shape->width
+                                                                  : UINT8_MAX;
+    }
+}
 
-    QRES_ASSERT(dialect->columns == record->column_count);
+int schema_record_meanings(const struct schema_record *record,
+                           const struct table_restorer *table, bool is_json,
+                           struct file_meanings *meanings) {
+    struct qres_meanings *known = &meanings->known;
+    int result = qres_meanings_open(known, &table->dialect);
+
+    QRES_ASSERT(table->dialect.columns == record->column_count);
     meanings->count = result == QRES_OK ? record->column_count : 0;
+    known->has_null_words |= is_json;
     for (uint32_t i = 0; i < meanings->count; i++) {
-        meanings->known.of[i] = record->columns[i].meaning;
-        if (NATIVE_ONLY(record->has_counts)) {
-            meanings->known.counts[i] = record->columns[i].counts;
+        struct qres_meaning_counts *counts = &known->counts[i];
+        struct qres_cell name = {NULL, 0};
+
+        known->of[i] = record->columns[i].meaning;
+        *counts = record->columns[i].counts;
+        counts->count[COUNT_STRING] = record->columns[i].has_digit_strings;
+        counts->is_json = known->has_null_words;
+        if (record->revision < SCHEMA_RECORD_REVISION) {
+            complete_counts(counts, &known->of[i],
+                            &table->group.column[i].shape);
         }
-        meanings->known.counts[i].count[COUNT_STRING] =
-            record->columns[i].has_digit_strings;
+        if (counts->count[COUNT_LABEL] != 0) { /* only then it is needed */
+            name.text = qres_dialect_name(&table->dialect, i, &name.size);
+        }
+        qres_meaning_keep_values(&known->of[i], counts, name);
     }
     return result;
 }

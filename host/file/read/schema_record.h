@@ -22,11 +22,11 @@
 #define SCHEMA_RECORD_DEVICE_COLUMN_MIN 8192
 /*
  * Raise it when inference gives other results or keeps other counts. Records
- * of earlier revisions are ignored, unless their counts show that the change
- * does not affect them. Those of later revisions are read, but neither verified
+ * of earlier revisions keep their readings, unless their counts show that a
+ * value would be lost. Those of later revisions are read, but neither verified
  * nor continued.
  */
-#define SCHEMA_RECORD_REVISION 3
+#define SCHEMA_RECORD_REVISION 4
 
 struct recorded_column {
     struct qres_meaning meaning;

@@ -56,8 +56,8 @@ static int put_converted_cell(struct text_export *export, uint32_t index,
     cell = printer_unquote(printer, index);
     if (!is_string &&
         (cell.size == 0 || (printer->is_json && qres_cell_is(cell, "null")))) {
-        /* Readers skip an empty line. */
-        return format_put(writer, printer->chosen_count == 1 ? "NA" : "");
+        /* Other readers skip an empty line. */
+        return format_put(writer, printer->chosen_count == 1 ? "\"\"" : "");
     }
     /* In quotes, a marker such as NA would be a string. */
     return !is_string && !qres_cell_has(cell, ',') && !qres_cell_has(cell, '"')
@@ -83,8 +83,8 @@ static int note_json_string(struct printer *printer, uint32_t index,
         return unconverted_add_text(printer->job->unconverted, printer, index,
                                     cell);
     }
-    if (meaning->kind == QRES_MEANING_INTEGER ||
-        meaning->kind == QRES_MEANING_REAL || meaning->epoch) {
+    if (meaning->epoch ||
+        (meaning->is_declared && meaning->kind != QRES_MEANING_TIME)) {
         return note_unconverted(printer, index, cell, false);
     }
     /* Timestamps are printed as they are, so only words are noticed. */
@@ -131,7 +131,7 @@ static int put_json_cell(struct text_export *export, uint32_t index,
             return format_put(writer, number);
         }
         RETURN_IF_ERROR(note_json_string(printer, index, meaning, cell));
-        if (qres_meaning_is_null(meaning, cell)) {
+        if (printer_is_null(printer, meaning, cell)) {
             return format_put(writer, "null");
         }
     }

@@ -899,6 +899,8 @@ void time_numbers_settle(const struct time_columns *times,
                 meaning->spelled_kind = meaning->kind;
                 meaning->kind = QRES_MEANING_TEXT;
             }
+            qres_meaning_keep_values(meaning, &meanings->known.counts[i],
+                                     qres_cell_of(""));
         }
         if (formats != NULL && meaning->kind != QRES_MEANING_TIME &&
             is_number_format(formats[i])) {

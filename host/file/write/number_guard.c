@@ -73,7 +73,8 @@ static bool has_numbers(const struct qres_meaning *meaning) {
 }
 
 static bool is_compared(const struct qres_meaning *meaning) {
-    return has_numbers(meaning) || meaning->kind == QRES_MEANING_EMPTY;
+    return has_numbers(meaning) || meaning->kind == QRES_MEANING_EMPTY ||
+           meaning->is_vacant;
 }
 
 /* The decimal mark by which a column is read; 0 if no cell depends on it. */

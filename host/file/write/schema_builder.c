@@ -168,6 +168,21 @@ void schema_builder_begin(struct schema_builder *builder,
                    result == QRES_OK ? guess_times(builder, given) : result);
 }
 
+/* Revision 3 counted neither markers nor the width of padded numbers. */
+static bool can_continue(const struct schema_record *record) {
+    for (uint32_t i = 0;
+         record->revision < SCHEMA_RECORD_REVISION && i < record->column_count;
+         i++) {
+        const struct recorded_column *column = &record->columns[i];
+
+        if (column->meaning.kind == QRES_MEANING_EMPTY ||
+            column->counts.count[COUNT_LABEL] != 0) {
+            return false;
+        }
+    }
+    return record->has_state;
+}
+
 void schema_builder_resume(struct schema_builder *builder,
                            const struct qres_dialect *dialect,
                            const struct input *file) {
@@ -175,7 +190,7 @@ void schema_builder_resume(struct schema_builder *builder,
     int result = schema_record_read(record, file, dialect->columns);
 
     if (result == QRES_OK) {
-        result = record->has_state
+        result = can_continue(record)
                      ? qres_meanings_open(&builder->meanings, dialect)
                      : QRES_E_STATE;
     }

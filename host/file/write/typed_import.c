@@ -161,19 +161,21 @@ static int name_columns(struct csv_import *import, const struct append_job *job,
     return import->given.lacks_memory ? QRES_E_MEMORY : result;
 }
 
-/* A field's own text for null, such as -9999, is null here too. */
+/* A field's own text for null, such as -9999, and NA unless it has strings. */
 static void mark_null_texts(struct csv_import *import, uint32_t column) {
     const char *name = import->given.fields[column].name;
 
     for (uint32_t k = 0; k < import->schema.count; k++) {
         const struct qres_field *field = &import->schema.fields[k];
+        bool is_same = is_cell_named(qres_cell_of(name), field->name);
 
-        for (size_t row = 0;
-             field->missing != NULL && strcmp(field->name, name) == 0 &&
-             row < import->rows.count;
-             row++) {
-            if (is_cell_named(imported_cell(import, column, row),
-                              field->missing)) {
+        for (size_t row = 0; is_same && row < import->rows.count; row++) {
+            struct qres_cell cell = imported_cell(import, column, row);
+
+            if ((field->missing != NULL &&
+                 is_cell_named(cell, field->missing)) ||
+                (field->kind != QRES_TEXT &&
+                 qres_meaning_is_null_marker(cell))) {
                 import->rows.columns.of[column].marks.data[row] = 0;
             }
         }

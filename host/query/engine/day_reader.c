@@ -577,7 +577,7 @@ static struct stored_format format_of(const struct printer *printer,
                               : batch_is_real(kind)    ? QRES_MEANING_REAL
                                                        : QRES_MEANING_TEXT;
     } else if (meaning != NULL) {
-        format.meaning = *meaning;
+        format.meaning = qres_meaning_prevailing(meaning);
         format.quotes_strings =
             printer->is_json || printer->table.dialect.quotes_strings;
     }

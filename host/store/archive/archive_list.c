@@ -168,11 +168,13 @@ int archive_text(const char *path, uint64_t first_row, struct qres_buffer *text,
 static bool has_numbers(const struct file_meanings *meanings, uint32_t column) {
     const struct qres_meaning *meaning = file_meanings_of(meanings, column);
 
-    return meaning != NULL &&
-           !file_meanings_has_digit_strings(meanings, column) &&
-           (meaning->kind == QRES_MEANING_TEXT
-                ? meaning->mixed
-                : meaning->kind != QRES_MEANING_EMPTY);
+    struct qres_meaning usual;
+
+    if (meaning == NULL || file_meanings_has_digit_strings(meanings, column)) {
+        return false;
+    }
+    usual = qres_meaning_prevailing(meaning);
+    return usual.kind > QRES_MEANING_TEXT || usual.mixed;
 }
 
 static int list_numeric(const struct qres_file *file,

@@ -102,6 +102,7 @@ static bool csv_detect(const uint8_t *bytes, size_t size) {
     return line < nul || has_text_lines(text);
 }
 
+/* Whether pandas and other readers would take the unquoted string for null. */
 static bool is_null_text(struct qres_cell cell) {
     static const struct qres_meaning strings = {.kind = QRES_MEANING_TEXT};
 
@@ -161,8 +162,10 @@ int csv_put_cell(const struct format_writer *writer, uint32_t column,
     const char *missing = writer->fields[column].missing;
 
     if (value->type == SERIES_NULL) {
-        /* Readers skip an empty line. */
-        missing = missing != NULL ? missing : is_alone ? "NA" : "";
+        /* Other readers skip an empty line, and NA would be a string. */
+        const char *lone = value_printer_is_string(printed) ? "\"\"" : "NA";
+
+        missing = missing != NULL ? missing : is_alone ? lone : "";
         return qres_buffer_put(out, missing, strlen(missing));
     }
     return value_printer_is_string(printed)
@@ -202,7 +205,7 @@ static int add_csv_cell(struct csv_input *in, struct qres_span span,
     struct series_value value = {
         .type = SERIES_STRING, .text = {in->text.text + span.from, span.size}};
 
-    if (!cell_has_quotes(value.text) && is_null_text(value.text)) {
+    if (value.text.size == 0) {
         value.type = SERIES_NULL;
     }
     RETURN_IF_ERROR(cell_unquote_into(&value.text, &in->unquoted));

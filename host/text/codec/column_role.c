@@ -154,6 +154,17 @@ bool qres_column_is_identifier(struct qres_cell name) {
            !is_ascii_digit(name.text[name.size - 1]);
 }
 
+bool qres_column_may_be_label(struct qres_cell name) {
+    static const char labels[] =
+        " id |code | cd | key |serial|stationid|deviceid|sensorid| hhmm| zip "
+        "| fips | account | parameter |";
+    char words[QRES_COLUMN_WORDS_SIZE];
+
+    (void)qres_column_words(name, words);
+    return has_any(words, labels) || scalar_is_word(name, "sensor") ||
+           scalar_is_word(name, "meter");
+}
+
 enum qres_column_role qres_column_role_in(const struct qres_dialect *dialect,
                                           uint32_t column,
                                           bool counts_seconds) {

@@ -36,6 +36,9 @@ enum qres_column_role qres_column_role_in(const struct qres_dialect *dialect,
 /* Whether the name is surely that of an identifier, such as "site_no". */
 bool qres_column_is_identifier(struct qres_cell name);
 
+/* Whether numbers with leading zeros would be labels, as below "sensor". */
+bool qres_column_may_be_label(struct qres_cell name);
+
 /* Writes "rx_time" and "rxTime" as " rx time ". Returns the length. */
 #define QRES_COLUMN_WORDS_SIZE 256
 size_t qres_column_words(struct qres_cell name,

@@ -46,10 +46,20 @@ static bool is_one_of(const char *text, const char (*words)[KEYWORD_SIZE],
     return false;
 }
 
-/* Dashes, points, stars or question marks alone. */
+/* Dashes, points, stars, question marks or hashes alone. */
 static bool is_filler(const char *text) {
-    return text[0] != '\0' && strchr("-.*?_", text[0]) != NULL &&
+    return text[0] != '\0' && strchr("-.*?_#", text[0]) != NULL &&
            text[strspn(text, (char[]){text[0], '\0'})] == '\0';
+}
+
+/* #DIV/0! and #NAME? in any language, and LibreOffice's Err:502. */
+static bool is_spreadsheet_error(struct qres_cell cell) {
+    if (cell.size == strlen("Err:502") && memcmp(cell.text, "Err:5", 5) == 0) {
+        return true;
+    }
+    return cell.size > 3 && cell.text[0] == '#' &&
+           !is_ascii_digit(cell.text[1]) &&
+           is_byte_in(cell.text[cell.size - 1], "!?");
 }
 
 /* What a logger writes where a reading failed. */
@@ -78,14 +88,15 @@ bool qres_meaning_is_null(const struct qres_meaning *meaning,
         "null",     "(null)",    "<null>",    "none",        "nil",
         "<na>",     "nat",       "missing",   "nodata",      "no data",
         "no value", "unknown",   "undefined", "unavailable", "#n/a",
-        "#na",      "#value!",   "#div/0!",   "#num!",       "#ref!",
-        "#null!",   "#name?",    "\\n",       "−",           "–",
-        "—"};
+        "#na",      "\\n",       "−",         "–",           "—"};
     bool is_text = meaning->kind <= QRES_MEANING_TEXT;
     struct qres_cell bare = is_text ? cell : qres_number_text_bare(cell);
     char text[WORD_MAX];
 
-    /* No such word ends in a digit. */
+    if (!is_text && is_spreadsheet_error(bare)) {
+        return true;
+    }
+    /* No other marker ends in a digit. */
     if (bare.size >= sizeof text ||
         (bare.size != 0 && (uint8_t)(bare.text[bare.size - 1] - '0') <= 9)) {
         return false;
@@ -160,6 +171,26 @@ bool qres_meaning_convert(const struct qres_meaning *meaning,
            !NATIVE_ONLY(meaning->is_declared &&
                         meaning->kind == QRES_MEANING_INTEGER &&
                         !make_integer(out));
+}
+
+struct qres_meaning
+qres_meaning_prevailing(const struct qres_meaning *meaning) {
+    struct qres_meaning usual = *meaning;
+
+    if (meaning->is_declared) {
+        return usual;
+    }
+    if (meaning->is_padded) {
+        return (struct qres_meaning){.kind = QRES_MEANING_TEXT};
+    }
+    if (meaning->is_vacant) {
+        usual.kind = QRES_MEANING_EMPTY;
+    } else if (meaning->mixed && meaning->spelled_kind != 0) {
+        usual.kind = meaning->spelled_kind;
+        usual.mixed = false;
+        usual.spelled_kind = 0;
+    }
+    return usual;
 }
 
 void qres_meaning_drop_epoch(struct qres_meaning *meaning) {

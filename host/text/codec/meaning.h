@@ -44,9 +44,13 @@ struct qres_meaning {
     bool has_fraction; /* epoch: the numbers have decimals */
     bool is_ungrouped; /* neither '.' nor ',' separates thousands */
     bool is_unit_rare; /* few cells have `unit`, but the name ends in it */
-    bool is_padded;    /* TEXT: numbers, but for their leading zeros */
+    bool is_padded;    /* numbers, many of which have leading zeros */
+    bool is_vacant;    /* TEXT: only markers such as NA, which may be values */
     bool is_declared;  /* by the user; cells that do not fit are not numbers */
-    /* TEXT of JSON strings that spell numbers: INTEGER or REAL; else 0. */
+    /*
+     * TEXT that spells numbers: INTEGER or REAL; else 0. They are JSON strings
+     * or, with `mixed`, have a few other values among them.
+     */
     uint8_t spelled_kind;
 };
 
@@ -54,7 +58,10 @@ struct qres_meaning {
 const char *qres_meaning_name(const struct qres_meaning *meaning);
 /* "kWh", "%"; "" without one. */
 const char *qres_meaning_unit(const struct qres_meaning *meaning);
-/* Whether a cell says that there is no value: "", NA, null ... */
+/*
+ * Whether a cell is a marker for null: "", NA, null ... In text, that applies
+ * only where writers quote such strings; see qres_meanings.has_null_words.
+ */
 bool qres_meaning_is_null(const struct qres_meaning *meaning,
                           struct qres_cell cell);
 /*
@@ -71,6 +78,11 @@ bool qres_meaning_convert(const struct qres_meaning *meaning,
                           struct qres_cell cell, char out[QRES_SHAPE_CELL_MAX]);
 /* Whether a cell that is not a number is an ordinary marker for null. */
 bool qres_meaning_is_null_marker(struct qres_cell cell);
+/*
+ * The type of most cells, for readers that give each cell its own type: rare
+ * values and markers for null do not make it text, but leading zeros do.
+ */
+struct qres_meaning qres_meaning_prevailing(const struct qres_meaning *meaning);
 /* Makes plain numbers of a column in the range of Unix time. */
 void qres_meaning_drop_epoch(struct qres_meaning *meaning);
 /* A cell's time in ns since 1970 or midnight; `shape` is that of its group. */
@@ -92,9 +104,11 @@ struct qres_meaning_counts {
     uint16_t tails; /* the last decimals behind a comma, a bit each */
     uint8_t unit;   /* the most frequent one */
     uint8_t digits;
+    uint8_t padded_width; /* most whole digits of a cell in COUNT_LABEL */
     bool is_json;
     struct qres_cell name; /* of the column, from its dialect */
-    uint64_t names;        /* cells that repeat it: a header line again */
+    /* Cells that are null only among values: that name, and words like NA. */
+    uint64_t names;
 };
 
 struct qres_meanings {
@@ -104,6 +118,7 @@ struct qres_meanings {
     bool *wanted;                       /* [dialect->columns] */
     bool is_json;     /* set after opening: a quoted cell is never a number */
     bool is_lossless; /* a writer has not rounded the numbers of its text */
+    bool has_null_words; /* in text too, a bare word such as null is null */
 };
 
 /* `dialect` must outlive them. QRES_E_MEMORY; close them in any case. */
@@ -172,6 +187,9 @@ struct qres_marks {
     bool commas;
 };
 
+/* `weight` cells that are alike. */
+void qres_meaning_count_cell(struct qres_meaning_counts *counts,
+                             struct qres_cell cell, uint64_t weight);
 /* Whether no other cells can make numbers of these any more. */
 bool qres_meaning_counts_are_settled(const struct qres_meaning_counts *counts);
 /* Adds what a column tells of the marks of the table. */
@@ -180,6 +198,17 @@ void qres_meaning_counts_mark(const struct qres_meaning_counts *counts,
 void qres_meaning_counts_decide(const struct qres_meaning_counts *counts,
                                 const struct qres_marks *marks,
                                 struct qres_meaning *meaning);
+/* Whether numbers of this meaning have other cells with digits among them. */
+bool qres_meaning_counts_have_strays(const struct qres_meaning_counts *counts,
+                                     const struct qres_meaning *meaning);
+/*
+ * The last step of a decision, which also applies to a stored one: makes the
+ * column text if a value would become null or an identifier lose its zeros,
+ * and makes numbers of zero-padded readings.
+ */
+void qres_meaning_keep_values(struct qres_meaning *meaning,
+                              const struct qres_meaning_counts *counts,
+                              struct qres_cell name);
 
 /*
  * meanings.c: after qres_meanings_choose, does without the numbers of columns

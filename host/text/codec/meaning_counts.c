@@ -3,14 +3,15 @@
  *
  * Module: text/codec. Cells are counted by what they look like, and the counts
  * of all tell the answer: it is the same whatever the order of the rows and
- * wherever groups end. A slip of a logger in a long column changes nothing.
+ * wherever groups end. Rare words among numbers are null, but any other value
+ * makes the column text.
  */
 #include "text_codec_private.h"
 
 #include <string.h>
 
+#include "column_role.h"
 #include "meaning.h"
-#include "native_only.h"
 #include "number_text.h"
 
 /* One in so many is a slip. */
@@ -63,6 +64,10 @@ static void note_figure(struct qres_meaning_counts *counts,
                         const struct qres_number_text *figure, const char *text,
                         uint64_t weight) {
     bool whole = figure->decimals == 0 && !figure->exponent;
+    /* 007 may name something, 08.30 may be a time; 021.5 and +0021 are as wide
+     * as a logger makes them. */
+    bool is_label = figure->lead && !figure->sign &&
+                    (whole || (figure->whole == 2 && figure->decimals == 2));
 
     add(counts, COUNT_NUMBER, true, weight);
     add(counts, COUNT_DECIMALS, figure->infinite || figure->exponent, weight);
@@ -72,12 +77,10 @@ static void note_figure(struct qres_meaning_counts *counts,
     note_unit(counts, figure, weight);
     add(counts, COUNT_E, figure->exponent && figure->scaled, weight);
     add(counts, COUNT_BARE_E, figure->exponent && !figure->scaled, weight);
-    /* 007 names something, 08.30 may be a time; 021.5 and +0021 are as wide
-     * as a logger makes them. */
-    add(counts, COUNT_LABEL,
-        figure->lead && !figure->sign &&
-            (whole || (figure->whole == 2 && figure->decimals == 2)),
-        weight);
+    add(counts, COUNT_LABEL, is_label, weight);
+    if (is_label && figure->whole > counts->padded_width) {
+        counts->padded_width = figure->whole;
+    }
     add(counts, COUNT_HUGE, whole && is_huge(text), weight);
 }
 
@@ -106,6 +109,18 @@ static bool is_name(struct qres_cell name, struct qres_cell cell) {
            memcmp(cell.text, name.text, name.size) == 0;
 }
 
+/* Whether a marker for null would be a value in a column of text. */
+static bool may_be_value(struct qres_cell marker, bool is_json) {
+    struct qres_cell bare =
+        qres_cell_trim(qres_number_text_bare(marker), "-", "");
+
+    if (is_json) {
+        return qres_cell_byte(marker, 0) == '"';
+    }
+    return qres_number_text_bare(marker).size != 0 &&
+           !scalar_is_word(bare, "nan");
+}
+
 void qres_meaning_count_cell(struct qres_meaning_counts *counts,
                              struct qres_cell cell, uint64_t weight) {
     char text[2][QRES_SHAPE_CELL_MAX];
@@ -117,8 +132,7 @@ void qres_meaning_count_cell(struct qres_meaning_counts *counts,
     bool is_string = counts->is_json && cell.size != 0 && cell.text[0] == '"';
 
     if (qres_meaning_is_null_marker(cell)) {
-        /* JSON has no NaN: "NaN" is null among numbers, and text otherwise. */
-        counts->names += is_string ? weight : 0;
+        counts->names += may_be_value(cell, counts->is_json) ? weight : 0;
         return;
     }
     if (is_name(counts->name, cell)) {
@@ -150,6 +164,7 @@ void qres_meaning_count_cell(struct qres_meaning_counts *counts,
         add(counts, COUNT_POINT, true, weight);
         add(counts, COUNT_DECIMALS, point.decimals != 0, weight);
     } else {
+        add(counts, COUNT_POINT, point.has_other_mark, weight);
         add(counts, COUNT_HUNDREDS, point.whole == 3, weight);
     }
 }
@@ -272,13 +287,17 @@ static bool is_doubtful(const struct qres_meaning_counts *counts,
            (is_common(counts, COUNT_BARE_E) && !is_exponent);
 }
 
+static bool has_fractions(const struct qres_meaning_counts *counts,
+                          bool comma) {
+    return counts->count[COUNT_DECIMALS] != 0 ||
+           counts->count[comma ? COUNT_COMMA_3 : COUNT_POINT_3] != 0;
+}
+
 static void decide_number(const struct qres_meaning_counts *counts,
                           const struct qres_marks *marks,
                           struct qres_meaning *meaning) {
     bool is_sure = settle_marks(counts, marks, &meaning->comma);
-    bool is_real =
-        counts->count[COUNT_DECIMALS] != 0 ||
-        counts->count[meaning->comma ? COUNT_COMMA_3 : COUNT_POINT_3] != 0;
+    bool is_real = has_fractions(counts, meaning->comma);
 
     meaning->kind = is_real ? QRES_MEANING_REAL : QRES_MEANING_INTEGER;
     meaning->is_ungrouped =
@@ -291,7 +310,7 @@ static void decide_number(const struct qres_meaning_counts *counts,
         meaning->kind = QRES_MEANING_TEXT;
     } else if (is_common(counts, COUNT_LABEL)) {
         meaning->kind = QRES_MEANING_TEXT;
-        meaning->is_padded = NATIVE_ONLY(!is_common(counts, COUNT_WORD));
+        meaning->is_padded = !is_common(counts, COUNT_WORD);
     } else if (is_common(counts, COUNT_WORD)) {
         meaning->kind = QRES_MEANING_TEXT;
         meaning->mixed = true;
@@ -325,5 +344,70 @@ void qres_meaning_counts_decide(const struct qres_meaning_counts *counts,
         decide_number(counts, marks, meaning);
     } else {
         meaning->kind = has_names ? QRES_MEANING_TEXT : QRES_MEANING_EMPTY;
+    }
+}
+
+/* ---- values that a type would lose -------------------------------------- */
+
+bool qres_meaning_counts_have_strays(const struct qres_meaning_counts *counts,
+                                     const struct qres_meaning *meaning) {
+    const uint64_t *count = counts->count;
+    bool comma = meaning->comma;
+
+    return count[COUNT_OTHER] + count[COUNT_TIME] + count[COUNT_OTHER_UNIT] +
+                   count[comma ? COUNT_POINT : COUNT_COMMA] !=
+               0 ||
+           (meaning->unit == 0 && count[COUNT_UNIT] != 0) ||
+           (meaning->is_ungrouped &&
+            count[comma ? COUNT_POINT_3 : COUNT_COMMA_3] != 0);
+}
+
+/*
+ * Whether leading zeros belong to the values. Unless the name tells, 045 is a
+ * reading and 01234 an identifier. 0930 is a reading below an ordinary name,
+ * but may otherwise be a time or a code.
+ */
+static bool has_significant_zeros(const struct qres_meaning_counts *counts,
+                                  struct qres_cell name) {
+    enum qres_column_role role = qres_column_role(name, false);
+    struct qres_meaning named = {.kind = QRES_MEANING_REAL};
+
+    qres_meaning_heed(&named, name.text, name.size);
+    if (counts->count[COUNT_STRING] != 0 || role == QRES_ROLE_TIME ||
+        named.kind == QRES_MEANING_TEXT || qres_column_is_identifier(name) ||
+        qres_column_may_be_label(name)) {
+        return true;
+    }
+    if (named.exact || role == QRES_ROLE_CODE || name.size == 0) {
+        return counts->padded_width > 3;
+    }
+    return role == QRES_ROLE_NEUTRAL && counts->padded_width > 4;
+}
+
+void qres_meaning_keep_values(struct qres_meaning *meaning,
+                              const struct qres_meaning_counts *counts,
+                              struct qres_cell name) {
+    const uint64_t *count = counts->count;
+    bool keeps_zeros =
+        count[COUNT_LABEL] != 0 && has_significant_zeros(counts, name);
+
+    if (meaning->is_padded && count[COUNT_LABEL] != 0 && !keeps_zeros &&
+        !meaning->mixed) {
+        meaning->kind = has_fractions(counts, meaning->comma)
+                            ? QRES_MEANING_REAL
+                            : QRES_MEANING_INTEGER;
+    }
+    if (meaning->kind <= QRES_MEANING_TEXT) {
+        meaning->is_vacant = counts->names != 0 &&
+                             count[COUNT_NUMBER] + count[COUNT_TIME] +
+                                     count[COUNT_WORD] + count[COUNT_OTHER] ==
+                                 0;
+        meaning->kind = meaning->is_vacant ? QRES_MEANING_TEXT : meaning->kind;
+    } else if (meaning->kind != QRES_MEANING_TIME &&
+               (keeps_zeros ||
+                qres_meaning_counts_have_strays(counts, meaning))) {
+        meaning->spelled_kind = meaning->kind;
+        meaning->kind = QRES_MEANING_TEXT;
+        meaning->mixed = true;
     }
 }

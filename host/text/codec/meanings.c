@@ -27,6 +27,7 @@ int qres_meanings_open(struct qres_meanings *meanings,
     meanings->is_lossless = false;
     meanings->dialect = dialect;
     meanings->is_json = dialect->quotes_strings;
+    meanings->has_null_words = dialect->quotes_strings;
     meanings->counts = calloc(room, sizeof *meanings->counts);
     meanings->of = calloc(room, sizeof *meanings->of);
     meanings->wanted = calloc(room, sizeof *meanings->wanted);
@@ -128,6 +129,7 @@ static void note_words(struct qres_meaning_counts *counts,
                        const struct qres_roll *words,
                        const struct qres_buffer *text, uint32_t rows) {
     struct qres_meaning_counts seen = {.tails = counts->tails,
+                                       .padded_width = counts->padded_width,
                                        .is_json = counts->is_json,
                                        .name = counts->name};
 
@@ -140,6 +142,7 @@ static void note_words(struct qres_meaning_counts *counts,
         counts->count[i] += seen.count[i] != 0 ? rows : 0;
     }
     counts->tails = seen.tails;
+    counts->padded_width = seen.padded_width;
     counts->names += seen.names;
 }
 
@@ -714,5 +717,7 @@ void qres_meanings_decide(struct qres_meanings *meanings) {
         } else if (meanings->counts[i].count[COUNT_STRING] != 0) {
             keep_strings(&meanings->of[i]);
         }
+        qres_meaning_keep_values(&meanings->of[i], &meanings->counts[i],
+                                 counts_of(meanings, i)->name);
     }
 }

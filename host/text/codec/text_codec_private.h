@@ -360,9 +360,6 @@ bool qres_meaning_is_time(const struct qres_shape *shape);
 
 /* ==== Evidence for logical types (meaning_counts.c) ======================= */
 
-/* `weight` cells that are alike. */
-void qres_meaning_count_cell(struct qres_meaning_counts *counts,
-                             struct qres_cell cell, uint64_t weight);
 /* Adds `weight` cells that have a unit. */
 void qres_meaning_count_unit(struct qres_meaning_counts *counts, uint8_t unit,
                              uint64_t weight);
