@@ -432,7 +432,7 @@ static const struct word_case {
 } word_cases[] = {
     {"a word on the first day", "ERR", ".5", 0, 1, QRES_F64},
     {"words on the last day", "off", "", 11, 4, QRES_I64},
-    {"a code among decimal commas", "E07", ",25", 1, 1, QRES_F64},
+    {"a code among decimal commas", "E07", ",25", 1, 1, QRES_TEXT},
     {"a word among units", "ERR", ".5 kW", 2, 1, QRES_F64},
     {"too many words", "ERR", ".5", 1, 5, QRES_TEXT},
     {"a day of words", "ERR", ".5", 0, DAY_ROWS, QRES_TEXT},
@@ -489,7 +489,6 @@ static void words_count_as_in_a_joined_file(void **state) {
             .as = QRES_AS_TEXT};
         struct qres_dataset *dataset = open_path("joined.qres", 0);
         char rows[TEXT_SIZE] = "";
-        char words[60];
         char parts[TEXT_SIZE] = "";
 
         assert_int_equal(dataset->info.fields[1].kind, own->kind);
@@ -499,9 +498,11 @@ static void words_count_as_in_a_joined_file(void **state) {
         dataset = open_path("d", round % 2 * UINT64_C(100000));
         assert_int_equal(dataset->info.fields[1].kind, own->kind);
         expect_rows(dataset, &query, rows);
-        (void)snprintf(words, sizeof words, "null (first affected file: d/%02u",
-                       own->day);
-        expect_notice(own->kind == QRES_TEXT ? "read as text" : words);
+        if (own->kind == QRES_TEXT) {
+            expect_notice("read as text");
+        } else {
+            assert_string_equal(notices, "");
+        }
         print_with_presets(dataset, (struct qres_dataset_plan){0}, &query,
                            parts);
         assert_string_equal(parts, rows);

@@ -37,11 +37,12 @@ def fails(words, function, *arguments, **options):
         raise AssertionError(f"no error with {words}")
 
 
-def test_padded_numbers_are_reported(directory):
+def test_inferred_types(directory):
     for path in plain_and_compressed(directory, PADDED):
         frame, notices = with_notices(qres.open(path).to_pandas)
         assert frame["site_no"][0] == "07090002"
-        assert len(notices) == 1 and '"satellites"' in notices[0], notices
+        assert frame["satellites"].tolist() == [3, 11, 4]
+        assert len(notices) == 1 and '"low"' in notices[0], notices
         assert "column_types" in notices[0], notices
 
 

@@ -155,8 +155,8 @@ def test_text_with_hints():
 def test_words_among_numbers():
     Path("a.csv").write_text("n,v\n" + "".join(
         f"{i},{'ERR' if i == 500 else 1.5}\n" for i in range(600)))
-    code, said = command("a.csv", "a.parquet")
-    assert code == 0 and "ERR" in said and "--text" in said, said
+    succeeds("a.csv", "a.parquet")
+    assert pq.read_table("a.parquet")["v"].to_pylist()[499:501] == [1.5, None]
     succeeds("a.csv", "b.parquet", "--text", "v")
     assert pq.read_table("b.parquet")["v"].to_pylist()[499:501] == ["1.5", "ERR"]
 

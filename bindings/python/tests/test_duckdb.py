@@ -163,7 +163,7 @@ def test_dictionaries_of_all_sizes(directory):
         names = [words[code % count] for code in codes]
         write_both("typed", pa.table({"name": names, "n": codes}))
         compress("text", "name,n\n" + "".join(
-            f"{name or 'NA'},{code}\n" for name, code in zip(names, codes)))
+            f"{name or ''},{code}\n" for name, code in zip(names, codes)))
         for query in ("FROM %s", "FROM %s WHERE name > 'é' OR name IS NULL",
                       "SELECT n FROM %s WHERE name = 'éw1'", "FROM %s WHERE n & 1 = 0",
                       "SELECT name, sum(n) FROM %s GROUP BY 1 ORDER BY 1"):

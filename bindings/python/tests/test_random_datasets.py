@@ -131,7 +131,6 @@ class Sample:
             row = int(draw.integers(3, count))
             written = frame.with_columns(frame[name].cast(str).scatter(row, "ERR"))
             frame = frame.with_columns(frame[name].scatter(row, None))
-            self.warned.add(name)
         if number and "state" in frame and draw.random() < 0.2:
             written = written.rename({"state": "State"})
             self.warned.add("state")

@@ -335,7 +335,8 @@ bool qres_meaning_rounds(const struct qres_meaning *meaning,
 
     return (meaning->kind == QRES_MEANING_INTEGER ||
             meaning->kind == QRES_MEANING_REAL || meaning->mixed) &&
-           !meaning->exact && !is_misread && shape->kind < QRES_SHAPE_TIME &&
+           !meaning->exact && !meaning->is_padded && !is_misread &&
+           shape->kind < QRES_SHAPE_TIME &&
            (is_whole || shape->comma == meaning->comma);
 }
 
