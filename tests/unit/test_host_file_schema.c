@@ -329,6 +329,33 @@ static void test_verify_reports_a_wrong_record(void **state) {
     expect_schema(NULL, text_rows, false); /* not from the last record */
 }
 
+/* Revision 3 stored a numeric type in spite of rare cells with a unit. */
+static void test_earlier_record_loses_no_value(void **state) {
+    (void)state;
+    for (unsigned has_counts = 0; has_counts < 2; has_counts++) {
+        const struct qres_batch *batch = NULL;
+        struct qres_error error = {0};
+        struct qres_file *file = NULL;
+        struct qres_rows *rows = NULL;
+        struct schema_record record;
+
+        assert_int_equal(read_record(&large, &record), QRES_OK);
+        record.revision = 3;
+        record.columns[2].meaning.unit = 0;
+        record.columns[2].counts.count[COUNT_UNIT] = has_counts;
+        store_with(&record);
+        assert_int_equal(qres_open(&file, path, NULL, NULL), QRES_OK);
+        assert_int_equal(qres_file_info(file)->fields[2].kind,
+                         has_counts ? QRES_TEXT : QRES_F64);
+        assert_int_equal(qres_file_read(file, NULL, &rows, NULL), QRES_OK);
+        assert_int_equal(qres_rows_next(rows, &batch, &error),
+                         has_counts ? QRES_OK : QRES_E_RANGE);
+        assert_true(has_counts || strstr(error.text, "\"0.25 kW\"") != NULL);
+        qres_rows_close(rows);
+        qres_file_close(file);
+    }
+}
+
 static void test_user_choice_overrides_the_record(void **state) {
     const struct qres_options options = {.time = "time"};
     struct schema_record record;
@@ -479,6 +506,7 @@ int main(void) {
     ROWS_TEST(&rows, test_append_continues_the_record);
     ROWS_TEST(&rows, test_stale_record_is_ignored);
     ROWS_TEST(&rows, test_verify_reports_a_wrong_record);
+    ROWS_TEST(&rows, test_earlier_record_loses_no_value);
     ROWS_TEST(&rows, test_user_choice_overrides_the_record);
     ROWS_TEST(&rows, test_damaged_record_is_ignored);
     ROWS_TEST(&rows, test_malformed_record_is_safe);
