@@ -127,7 +127,7 @@ static void test_rows_like_the_header(void **state) {
     appender = open_as(QRES_APPEND, fields, 1);
     assert_int_equal(qres_appender_push(appender, &null, 1, NULL), QRES_OK);
     finish(appender);
-    expect("a\nx\na\n1;2\n\x01\nNA\n");
+    expect("a\nx\na\n1;2\n\x01\n\"\"\n");
 }
 
 static void test_bound_spares_strings(void **state) {

@@ -473,7 +473,7 @@ static void test_short_form_stores_repeats_once(void **state) {
     start = file.data + record.offset;
     assert_true(sum - start < 5 * WIDE_COLUMNS);
     /* Earlier releases ignore revision 0, even in `verify`. */
-    assert_memory_equal(start + 3, "schema\n\0\3", 9);
+    assert_memory_equal(start + 3, "schema\n\0\4", 9);
     for (unsigned i = 0; i + 1 < WIDE_COLUMNS; i++) {
         assert_int_equal(record.columns[i].meaning.kind,
                          i % 2 == 0 ? QRES_MEANING_INTEGER : QRES_MEANING_REAL);
