@@ -21,23 +21,18 @@ void say_mended(const char *name, const struct pack_counts *counts) {
             "report this bug",
             name, (unsigned)counts->mended);
     }
-    if (counts->misplaced != 0) {
-        say("%s: warning: the header row changes; %" PRIu64
-            " row%s below it stored as malformed, which queries omit; "
-            "match the columns by name with `qres compress --join`",
-            name, counts->misplaced, counts->misplaced == 1 ? "" : "s");
+    if (counts->misplaced + counts->ragged != 0) {
+        say("%s: warning: queries will refuse the file, because %s; use --join "
+            "to match the cells to the columns",
+            name,
+            counts->misplaced != 0 ? "its header row changes"
+                                   : "some rows have fewer or more cells");
     }
     if (counts->similar[0][0] != '\0') {
         say("%s: warning: a later header row has \"%s\" instead of \"%s\", so "
             "they are two columns; if they are one, correct the name and "
             "compress the file again",
             name, counts->similar[1], counts->similar[0]);
-    }
-    if (counts->ragged != 0) {
-        say("%s: warning: %" PRIu64 " row%s with fewer or more cells stored as "
-            "malformed, which queries omit; use --join to store absent cells "
-            "as nulls",
-            name, counts->ragged, counts->ragged == 1 ? "" : "s");
     }
 }
 
@@ -80,14 +75,6 @@ void say_ambiguous(const char *path, const char *column, const char *format,
 
     time_warning_ambiguous(column, format, other, "--time-format", text);
     say("%s: %s", path, text);
-}
-
-void say_unsplit(const char *name, const struct pack_counts *counts) {
-    char warning[TABLE_LIMITS_TEXT_SIZE];
-
-    if (table_limits_warning(counts, warning)) {
-        say("%s: %s", name, warning);
-    }
 }
 
 void say_left_out(const struct qres_counts *counts, const char *path) {

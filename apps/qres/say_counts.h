@@ -15,8 +15,6 @@ struct qres_prior;
 
 /* Asks for a report if anything did not come back at first. */
 void say_mended(const char *name, const struct pack_counts *counts);
-/* Warns of rows of the input `name` that could not be split into cells. */
-void say_unsplit(const char *name, const struct pack_counts *counts);
 /* What was left out. */
 void say_left_out(const struct qres_counts *counts, const char *path);
 /* The columns of a text table that an error bound changed or spared. */

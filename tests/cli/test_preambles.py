@@ -39,7 +39,7 @@ class Case(NamedTuple):
     kept: int = 0  # lines at the end of `top` that are rows
     units: str = ""
     warning: str = ""
-    repeated: int = 0  # of the kept lines, header rows, which are not counted
+    repeated: int = 0  # of the kept lines, those that are not counted as rows
     is_listed: bool = False  # the names come from a list, not a header row
 
 
@@ -200,7 +200,7 @@ CASES = [
          "Date (MM/DD/YYYY)|Time (HH:MM)|GHI (W/m^2)|GHI source|"
          "GHI uncert (%)"),
     Case("srml", "90001\t2025\t1000\t0\t2010\t0\n", "1\t{i}\t{n}\t12\t{n}\t12",
-         "", warning="line 1 resembles the data"),
+         ""),
     Case("pvsyst", "36,0.005,-0.07,Demo module\n60,12\n",
          "{a}" + ",{b}" * 11, ""),
     Case("sadf", "host;-1;2025-06-13 00:00:00 UTC;LINUX-RESTART\t(8 CPU)\n"
@@ -214,8 +214,6 @@ CASES = [
          "time|temp|hum"),
     Case("numeric settings", "1000,2\n0.5,1\ntime,volts\n", "{x},{a}",
          "time|volts"),
-    Case("many numeric settings", repeat("{i};{j}", 200) + "t,u,v\n",
-         "{x},{a},{b}", "t|u|v", warning="line 1 resembles the data"),
     Case("timestamps between spaces", "time  temp  hum\n", "{iso}  {a}  {b}",
          "time|temp|hum"),
     Case("spaces below settings", repeat("gain {i} = {j}, ok", 150)
@@ -246,15 +244,16 @@ CASES = [
          "{i},{a}", "id|value", kept=50),
     Case("no header", "", "{x},{a}", ""),
     Case("null rows first", "a,b\n" + ",\n" * 3 + "NA,NA\n" * 150, "{a},{b}",
-         "a|b", kept=153),
-    Case("null rows without names", ",\nNA,NA\n,1.5\n", "{a},{b}", "", kept=3),
+         "a|b", kept=153, repeated=3),
+    Case("null rows without names", ",\nNA,NA\n,1.5\n", "{a},{b}", "", kept=3,
+         repeated=1),
     Case("null values first", "time,temp\n" + table("{t},", 50), "{t},{a}",
          "time|temp", kept=50),
     Case("errors first", "time,temp\n" + table("{t},warming up", 50),
          "{t},{a}", "time|temp", kept=50),
     Case("restart", "x,y\n1.0,2.0\nx,y\n", "{a},{b}", "x|y", kept=2, repeated=1),
     Case("rows above the names", table("{t},{a}", 2) + "time,temp\n", "{t},{a}",
-         "", kept=3, warning="line 3 resembles a header row"),
+         "", kept=3, repeated=1, warning="line 3 resembles a header row"),
     Case("word among the first values", "v\n1.5\n\n2.5\nhuh\n", "{a}", "v",
          kept=4),
     Case("word after an integer", "v\n0\nhuh\n", "{a}", "v", kept=2),

@@ -248,7 +248,6 @@ static int append_and_report(struct appending *task, struct fault *fault) {
     if (!options->quiet) {
         warn_of_rows(task, path, &counts);
         warn_of_offsets(task, path);
-        say_unsplit(task->blamed, &counts);
     }
     say_mended(path, &counts);
     if (!options->quiet) {

@@ -535,9 +535,6 @@ static void report_all(const struct task *task, const struct pack_job *job,
         !task->options->quiet) {
         say_rounded(task->out.name, counts);
     }
-    if (!task->options->quiet) {
-        say_unsplit(task->joined != NULL ? task->out.name : task->path, counts);
-    }
     say_mended(task->out.name, counts);
     if (!task->options->quiet && task->out.is_named) {
         say_dates(task->out_name, &task->prior, counts);

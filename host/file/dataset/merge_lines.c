@@ -36,6 +36,10 @@ static int assemble_line(void *context, uint32_t row, uint32_t column,
         return qres_buffer_put(line, &dialect->separator, 1);
     }
     if (!is_piece && (line->size == 0 || line->data[line->size - 1] != '\n')) {
+        /* With an ending, an unfinished line would be a row: it is emptied. */
+        if (is_malformed && qres_line_is_extra(dialect, cell)) {
+            line->size = dialect->rewrite_kind == QRES_REWRITE_LAYOUT;
+        }
         RETURN_IF_ERROR(qres_buffer_put(line, dialect->crlf ? "\r\n" : "\n",
                                         1u + dialect->crlf));
     }

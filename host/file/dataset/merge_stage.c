@@ -132,8 +132,7 @@ static int append_to_stage(struct merge_stage *stage, struct merge_job *merge,
         return QRES_E_DATA; /* its header row was not recognised */
     }
     merge->inputs[index].row_count = counts.rows;
-    if (!merge->inputs[index].is_stored &&
-        (counts.ragged | counts.unsplit.first) != 0) {
+    if (!merge->inputs[index].is_stored && counts.ragged != 0) {
         RETURN_IF_ERROR(merge_notice(
             merge,
             "some lines of %.200s do not have the table's columns, and are "

@@ -13,6 +13,7 @@
 #include "fields_note.h"
 #include "file_dataset_private.h"
 #include "row_time_choice.h"
+#include "text_shape.h"
 #include "text_time.h"
 
 struct text_merge {
@@ -48,6 +49,8 @@ struct text_merge {
     size_t next_group;
     struct qres_buffer text;
     size_t text_used;
+    bool has_stored_lines; /* among those of `decoder` */
+    struct qres_layout_guard guard;
 };
 
 /* ---- settings of the inputs --------------------------------------------- */
@@ -412,6 +415,12 @@ static int visit_stage_line(void *context, uint32_t index,
         (row.input != 0 && merge->request.adds_columns_only)) {
         return QRES_OK;
     }
+    /* The output is split into rows again, where an extra must not be one. */
+    if (is_malformed && text->groups.table.dialect.columns > 1 &&
+        qres_line_is_extra(&text->groups.table.dialect, line)) {
+        RETURN_IF_ERROR(isolate_malformed(text, line));
+        row.bytes = qres_buffer_view(&text->text);
+    }
     row.has_time = text->times.key.count != 0 &&
                    text->row_times.states[index] == TIME_KNOWN;
     if (row.has_time) {
@@ -536,6 +545,7 @@ static int refill_merged_text(struct text_merge *text, struct fault *fault) {
            text->next_group < groups->index.places.count) {
         RETURN_IF_ERROR(
             table_groups_read(groups, text->next_group++, NULL, fault));
+        text->has_stored_lines |= groups->table.group.odd.size > 1;
         RETURN_IF_ERROR(
             qres_table_decoder_group(text->decoder, &groups->table.group));
         RETURN_IF_ERROR(qres_table_decoder_finish(text->decoder));
@@ -567,12 +577,29 @@ static int read_merged_text(void *context, struct pack_counts *counts,
     return QRES_OK;
 }
 
+/* Keeps the footers and repeated header rows of verbatim text from the rows. */
+static int find_extras(void *context, struct qres_row_reader *group) {
+    struct text_merge *text = context;
+    const struct qres_dialect *dialect = &text->groups.table.dialect;
+
+    if (!text->has_stored_lines || dialect->separator == 0 ||
+        dialect->rewrite_kind > QRES_REWRITE_SPACES) {
+        return QRES_OK;
+    }
+    if (text->guard.tracker.report == NULL) {
+        RETURN_IF_ERROR(qres_layout_guard_open(&text->guard, dialect));
+    }
+    return qres_layout_guard_check(&text->guard, group);
+}
+
 static int pack_merged_text(void *context, const struct pack_job *wish,
                             uint64_t *row_count) {
     struct text_merge *text = context;
     const struct qres_dialect *dialect = &text->groups.table.dialect;
     const struct qres_table_start start = {.dialect = dialect,
-                                           .joins = has_open_head(dialect)};
+                                           .joins = has_open_head(dialect),
+                                           .inspect = find_extras,
+                                           .inspector = text};
     struct input unknown = {.fd = -1};
     struct pack_job job = *wish;
     struct pack_counts counts = {0};
@@ -627,6 +654,32 @@ static int keep_open_end(struct text_merge *text) {
                                       no_columns, &merge->fault));
     merge->groups.is_used = odd->size == 0 || odd->data[0] == 0;
     return QRES_OK;
+}
+
+/* Verbatim text would complete a line that was unfinished before an append. */
+static int check_verbatim(struct text_merge *text, bool *is_verbatim) {
+    static const bool no_columns[QRES_COLUMNS_MAX];
+    struct table_groups *groups = &text->groups;
+    int result = QRES_OK;
+
+    /* Such a line ends its row group. */
+    for (size_t i = 0; result == QRES_OK && *is_verbatim &&
+                       i + 1 < groups->index.places.count;
+         i++) {
+        struct qres_roll odd = {0};
+
+        text->lines.size = 0;
+        RETURN_IF_ERROR(
+            table_groups_read(groups, i, no_columns, &text->merge->fault));
+        result = qres_odd_rows_open(&odd, &groups->table.group, &text->lines);
+        *is_verbatim = odd.count == 0 || text->lines.size == 0 ||
+                       text->lines.data[text->lines.size - 1] == '\n' ||
+                       !qres_line_is_extra(
+                           &groups->table.dialect,
+                           qres_roll_text(&odd, &text->lines, odd.count - 1));
+        qres_roll_free(&odd);
+    }
+    return result;
 }
 
 static int write_text_result(struct text_merge *text, bool is_verbatim) {
@@ -694,6 +747,7 @@ static int rewrite_stage(struct text_merge *text) {
     is_verbatim = text->stage.bypass.rows.arrivals == 0 &&
                   !merge->request.adds_columns_only &&
                   !has_open_head(&text->groups.table.dialect);
+    RETURN_IF_ERROR(check_verbatim(text, &is_verbatim));
     if (!is_verbatim || merge_edits_rows(merge)) {
         RETURN_IF_ERROR(select_stage_rows(text));
     }
@@ -722,6 +776,7 @@ int merge_text_tables(struct merge_job *merge) {
         result = rewrite_stage(&text);
     }
     qres_table_decoder_close(text.decoder);
+    qres_layout_guard_close(&text.guard);
     time_rows_close(&text.row_times);
     time_rows_close(&text.counts);
     qres_buffer_free(&text.key_cells);

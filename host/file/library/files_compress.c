@@ -184,7 +184,7 @@ static void tell(const struct making *making, struct qres_compressed *made) {
         files_notice(making->from, "gzip input was unpacked; decompression "
                                    "restores the contents, not the gzip file");
     }
-    files_say_unsplit(making->from, &making->counts);
+    files_say_time_warning(making->from, &making->counts);
     if (uncut != NULL) {
         files_notice(making->from, uncut);
     }

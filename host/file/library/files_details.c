@@ -16,6 +16,7 @@
 #include "pattern_page.h"
 #include "small_table.h"
 #include "stored_kind.h"
+#include "table_layout.h"
 
 /* A column as it is added up, and the texts of its public half. */
 struct stored {
@@ -57,6 +58,7 @@ struct walk {
     struct file_meanings meanings;
     char *types; /* see column_types.c; or NULL */
     struct table_encoding encoding;
+    struct table_restorer table; /* of text; only its side data is read */
 };
 
 /* ---- typed details ------------------------------------------------------- */
@@ -183,6 +185,9 @@ static int take_schema(struct walk *walk, struct fault *fault) {
         result = table_encoding_schema(&walk->encoding, &walk->reader, fault);
         table_encoding_settle(&walk->encoding);
     }
+    if (result == QRES_OK && walk->kind == SOURCE_CSV) {
+        result = table_restorer_schema(&walk->table, &walk->reader, fault);
+    }
     if (result == QRES_OK && walk->known->schema_count == 1 &&
         files_preamble_read(&own->preamble, NULL, &source, &walk->encoding) !=
             QRES_OK) {
@@ -232,6 +237,33 @@ static bool has_pattern_page(const struct walk *walk, uint32_t column,
     }
 }
 
+static int uncount_extra(void *context, uint32_t row, uint32_t column,
+                         struct qres_cell line) {
+    struct walk *walk = context;
+
+    (void)row;
+    (void)column;
+    walk->known->row_count -= qres_line_is_extra(&walk->table.dialect, line);
+    return QRES_OK;
+}
+
+/* Blank lines and footers are not rows. Damage is left to qres_file_verify. */
+static void uncount_extras(struct walk *walk, const struct file_page *side,
+                           uint32_t rows) {
+    static const bool no_columns[QRES_COLUMNS_MAX];
+    struct table_restorer *table = &walk->table;
+    struct qres_table_decoder *decoder = NULL;
+
+    table->group.rows = rows;
+    if (side_unpack(&table->group, side->bytes, side->size) == QRES_OK &&
+        table->group.odd.size > 1 &&
+        time_decoder_open(&decoder, &table->dialect, no_columns, uncount_extra,
+                          walk) == QRES_OK) {
+        (void)qres_table_decoder_odd(decoder, &table->group);
+    }
+    qres_table_decoder_close(decoder);
+}
+
 static int take_group(struct walk *walk, const struct file_chunk *chunk,
                       struct fault *fault) {
     struct stored *stored = walk->own->stored.items;
@@ -252,6 +284,9 @@ static int take_group(struct walk *walk, const struct file_chunk *chunk,
         struct file_page page;
 
         file_group_page(&group, &page);
+        if (walk->kind == SOURCE_CSV && i == walk->table.dialect.columns) {
+            uncount_extras(walk, &page, group.view.row_count);
+        }
         stored[i].size += page.size;
         stored[i].rows += group.view.row_count;
         if (walk->reader.schema.columns[i].type == QRES_TYPE_BYTES) {
@@ -546,6 +581,7 @@ static void read_details(const struct qres_file *file,
         files_warn_of_encoding(file, warning);
     }
     table_encoding_close(&walk.encoding);
+    table_restorer_close(&walk.table);
     file_reader_close(&walk.reader);
     file_meanings_close(&walk.meanings);
     free(walk.types);

@@ -217,13 +217,8 @@ struct qres_threads *files_threads(const struct qres_file *file) {
 
 /* ---- other kinds of files ----------------------------------------------- */
 
-void files_say_unsplit(const struct qres_file *file,
-                       const struct pack_counts *counts) {
-    char warning[TABLE_LIMITS_TEXT_SIZE];
-
-    if (table_limits_warning(counts, warning)) {
-        files_notice(file, warning);
-    }
+void files_say_time_warning(const struct qres_file *file,
+                            const struct pack_counts *counts) {
     if (counts->time_warning[0] != '\0' && file->options.notice != NULL) {
         file->self->has_checked_times = true;
         files_notice_options(file, counts->time_warning);
@@ -266,7 +261,7 @@ static int convert(struct qres_file *file, struct input *in,
     }
     if (result == QRES_OK) {
         result = pack(&job.pack, &counts, fault);
-        files_say_unsplit(file, &counts);
+        files_say_time_warning(file, &counts);
     }
     if (result == QRES_OK && file->kept.in_memory) {
         input_memory(&file->qres, file->kept.memory, (size_t)file->kept.size);

@@ -162,10 +162,10 @@ int files_check_end(const struct qres_file *file, struct fault *fault);
 void files_warn_of_encoding(const struct qres_file *file, const char *text);
 void files_check_encoding(const struct qres_file *file,
                           const struct text_converter *converter);
-/* Warns of rows that could not be split into cells, and of doubtful times. */
+/* Warns of doubtful times. */
 struct pack_counts;
-void files_say_unsplit(const struct qres_file *file,
-                       const struct pack_counts *counts);
+void files_say_time_warning(const struct qres_file *file,
+                            const struct pack_counts *counts);
 /* files_export.c: what was chosen by time may lack rows that have none. */
 void files_say_times(const struct qres_file *file,
                      const struct qres_counts *counts);

@@ -165,8 +165,7 @@ struct pack_counts {
     uint64_t rows;
     uint64_t bytes; /* read */
     uint32_t columns;
-    uint32_t mended; /* pages and groups that did not come back at first */
-    struct qres_unsplit_rows unsplit;
+    uint32_t mended;   /* pages and groups that did not come back at first */
     uint64_t repeated; /* rows up to the last that was in the file before */
     struct bound_names rounded; /* columns of a text table */
     struct bound_names spared;  /* left exact because they were not named */

@@ -60,12 +60,10 @@ bool preamble_describe_doubt(const struct qres_dialect *dialect,
                              const struct qres_head_choice *choice,
                              char out[PREAMBLE_DOUBT_SIZE]) {
     static const char *const causes[] = {
-        [QRES_DOUBT_ROW] = "resembles the data but was read as preamble",
         [QRES_DOUBT_NAMES] = "resembles a header row but follows data rows",
         [QRES_DOUBT_SETTING] =
             "was read as the header row but may be a setting",
-        [QRES_DOUBT_WIDTH] = "has fewer names than the rows have cells",
-        [QRES_DOUBT_TABLE] = "resembles the header row of another table"};
+        [QRES_DOUBT_WIDTH] = "has fewer names than the rows have cells"};
 
     if (choice->header != 0 || choice->skip != 0) {
         return false;

@@ -46,17 +46,12 @@ void table_head_free(struct table_head *head);
 
 /* ---- table_limits.c: text beyond the limits of a table ------------------ */
 
-#define TABLE_LIMITS_TEXT_SIZE 200
-
 /* The limit that makes a table a single text column; or NULL. */
 const char *table_limits_exceeded(const struct table_head *head,
                                   const struct pack_job *job);
 /* For readers: QRES_E_LIMIT if a limit hides the columns of the input. */
 int table_limits_check(const struct table_head *head,
                        const struct pack_job *job, struct fault *fault);
-/* Writes a warning about rows that could not be split, or returns false. */
-bool table_limits_warning(const struct pack_counts *counts,
-                          char out[TABLE_LIMITS_TEXT_SIZE]);
 
 /* ==== Long preambles (table_head.c) ======================================= */
 

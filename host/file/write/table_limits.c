@@ -6,7 +6,6 @@
 #include "fault.h"
 #include "table_head.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define LONG_LINE_CELLS 64 /* prose has fewer commas */
@@ -96,22 +95,4 @@ int table_limits_check(const struct table_head *head,
                            "%s; split it into tables with fewer columns, and "
                            "check the line endings",
                            reason);
-}
-
-bool table_limits_warning(const struct pack_counts *counts,
-                          char out[TABLE_LIMITS_TEXT_SIZE]) {
-    const struct qres_unsplit_rows *unsplit = &counts->unsplit;
-
-    if (unsplit->first == 0) {
-        return false;
-    }
-    (void)snprintf(
-        out, TABLE_LIMITS_TEXT_SIZE,
-        "data row %llu %s; such rows are kept in the original text, "
-        "but are not part of the table",
-        (unsigned long long)unsplit->first,
-        unsplit->is_too_long
-            ? "exceeds the limit of 1 MiB"
-            : "has a quote that does not close at the end of a cell");
-    return true;
 }

@@ -628,7 +628,6 @@ static int finish_table(struct table_packer *table) {
     if (result != QRES_OK) {
         return result;
     }
-    table->counts->unsplit = qres_table_encoder_unsplit(table->source);
     bound_table_list(&table->bound, table->counts);
     memcpy(table->counts->time_warning, table->time_warning,
            sizeof table->time_warning);

@@ -18,8 +18,9 @@ static const char total_words[] =
     " total totals subtotal sum summe gesamt totaal totale ";
 static const char footer_words[] =
     " min minimum max maximum avg average mean median std stddev stdev "
-    "deviation count mittelwert moyenne summary statistics end eof ende rows "
-    "row records lines page generated exported created printed copyright ";
+    "deviation variance range count mittelwert moyenne summary statistics end "
+    "eof ende rows row records lines page generated exported created printed "
+    "copyright ";
 
 /* What the cells of a line contain. */
 struct line_summary {
@@ -44,7 +45,7 @@ static struct line_summary summarize(struct qres_cell line, uint8_t separator) {
         if (cell.size == 0) {
             continue;
         }
-        summary.is_rule &= cell.size > 2 && qres_cell_has_only(cell, "-=_*+| ");
+        summary.is_rule &= cell.size > 2 && qres_cell_has_only(cell, "-=_*+|` ");
         /* A letter before the label is a type of record: C,END OF REPORT. */
         if (summary.filled++ == 0 ||
             (summary.label.size == 1 && summary.label.text[0] >= 'A' &&
@@ -188,8 +189,10 @@ enum qres_extra qres_extra_classify(const struct qres_dialect *dialect,
                    : QRES_EXTRA_NONE;
     }
     if (dialect->columns > 1) {
+        /* A merge quotes a line that would otherwise become a row. */
+        text = qres_row_is_quoted(text) ? qres_cell_bare(text) : text;
         /* Aligned text marks the lines that it keeps as they are. */
-        kind = classify_text(dialect, text.text[0] == '\x1b'
+        kind = classify_text(dialect, qres_cell_byte(text, 0) == '\x1b'
                                           ? qres_cell_trim(text, "\x1b\t", "")
                                           : text);
     }

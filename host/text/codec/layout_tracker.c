@@ -214,7 +214,7 @@ static bool is_cut_off(const struct qres_layout_tracker *tracker) {
 }
 
 bool qres_layout_tracker_is_extra(const struct qres_layout_tracker *tracker) {
-    const struct qres_dialect *dialect = tracker->columns.dialect;
+    struct qres_dialect dialect = *tracker->columns.dialect;
     const struct qres_split_line *line = &tracker->line;
     bool has_times = column_at(tracker, tracker->key)->form == QRES_CELL_TIME;
     bool has_text = false; /* in a column of text */
@@ -222,11 +222,9 @@ bool qres_layout_tracker_is_extra(const struct qres_layout_tracker *tracker) {
     struct qres_cell label;
     enum qres_extra kind;
 
-    if (line->row.irregular || line->filled > order_count(tracker)) {
-        return false;
-    }
-    if (is_cut_off(tracker)) {
-        return qres_extra_classify(dialect, line->text) != QRES_EXTRA_NONE;
+    if (line->row.irregular || line->filled > order_count(tracker) ||
+        is_cut_off(tracker)) {
+        return qres_extra_classify(&dialect, line->text) != QRES_EXTRA_NONE;
     }
     if (has_times && form_at(line, tracker->key) == QRES_CELL_TIME) {
         return false;
@@ -238,23 +236,31 @@ bool qres_layout_tracker_is_extra(const struct qres_layout_tracker *tracker) {
         }
     }
     label = qres_split_cell(line, at);
-    kind = qres_cell_is_value(label) ? QRES_EXTRA_NONE
-                                     : qres_extra_classify(dialect, line->text);
+    dialect.leads_with_value =
+        !dialect.header && qres_form_is_value(column_at(tracker, 0)->form);
+    kind = qres_cell_is_value(label)
+               ? QRES_EXTRA_NONE
+               : qres_extra_classify(&dialect, line->text);
+    /* "on,off" may be a row, although its columns have numbers. */
     if (kind == QRES_EXTRA_WORDS) {
-        return !has_text && (column_at(tracker, at)->form == QRES_CELL_TIME ||
-                             qres_cell_has(label, ' '));
+        return qres_preamble_has_line(&dialect, line->text, false) ||
+               (!has_text &&
+                (column_at(tracker, at)->form == QRES_CELL_TIME ||
+                 qres_cell_has(label, ' ') || qres_cell_is_name(label) ||
+                 (line->filled == 1 && line->row.cells > 2 && label.size > 3)));
     }
     if (kind != QRES_EXTRA_TOTAL && kind != QRES_EXTRA_FOOTER) {
         return kind == QRES_EXTRA_RULE;
     }
     if (qres_form_is_value(column_at(tracker, at)->form) ||
-        qres_cell_starts_time_name(qres_dialect_column(dialect, at))) {
+        qres_cell_starts_time_name(qres_dialect_column(&dialect, at))) {
         return qres_cell_role_of(label) == QRES_ROLE_WORD;
     }
     /* Among labels, it takes a missing timestamp to tell a site from a sum. */
     return has_times && qres_split_cell(line, tracker->key).size == 0 &&
            (kind == QRES_EXTRA_TOTAL || tracker->follows_extra ||
-            line->filled == 1);
+            line->filled == 1 ||
+            (label.size == 1 && line->row.cells < order_count(tracker)));
 }
 
 static int report_line(struct qres_layout_tracker *tracker) {
@@ -506,6 +512,18 @@ static int adopt_names(struct qres_layout_tracker *tracker) {
     return QRES_OK;
 }
 
+/* Whether the line below a header row is a statistic of the rows above. */
+static bool begins_summary(const struct qres_layout_tracker *tracker) {
+    for (uint32_t i = 0; i < tracker->line.filled; i++) {
+        if (form_at(&tracker->line, i) == QRES_CELL_TIME) {
+            return false;
+        }
+    }
+    return column_at(tracker, tracker->key)->form == QRES_CELL_TIME &&
+           count_values(&tracker->line) != 0 &&
+           qres_layout_tracker_is_extra(tracker);
+}
+
 /* Reports the held lines; `line` is the one after them, or empty. */
 static int release(struct qres_layout_tracker *tracker) {
     struct qres_cell next = tracker->line.text;
@@ -514,7 +532,7 @@ static int release(struct qres_layout_tracker *tracker) {
     bool is_head = names.size != 0 && result == QRES_OK &&
                    (tracker->is_certain || is_confirmed(tracker));
 
-    if (is_head) {
+    if (is_head && !begins_summary(tracker)) {
         result = adopt_names(tracker);
     }
     for (size_t at = 0; result == QRES_OK && at < tracker->held.size;) {

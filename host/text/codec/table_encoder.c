@@ -866,11 +866,6 @@ int qres_table_encoder_open(struct qres_table_encoder **encoder,
     return qres_table_encoder_start(encoder, NULL, group_rows, read, context);
 }
 
-struct qres_unsplit_rows
-qres_table_encoder_unsplit(const struct qres_table_encoder *encoder) {
-    return encoder->rows_in.unsplit;
-}
-
 void qres_table_encoder_limit(struct qres_table_encoder *encoder,
                               size_t text_max) {
     QRES_ASSERT(text_max >= QRES_TABLE_LINE_MAX &&

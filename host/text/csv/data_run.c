@@ -135,7 +135,6 @@ struct search {
     struct qres_cell text;
     size_t at;
     size_t above;      /* the last line with content, or SIZE_MAX */
-    size_t rival;      /* see struct qres_data_run */
     uint32_t cells[2]; /* of the last line with content: all, and values */
     struct candidate open;
     struct candidate best;
@@ -217,16 +216,17 @@ static bool outranks(const struct candidate *later,
            (rows > 4 * best->place.rows || is_certain(later));
 }
 
-static void close_run(struct search *search) {
-    const struct candidate *best = &search->best;
+/* Whether a run has too many rows to be dropped as part of a preamble. */
+static bool is_table(const struct candidate *run) {
+    return run->place.rows >= SHORT_RUN_ROWS && is_mostly_values(run) &&
+           (rank_of(run) == 2 ||
+            (run->has_header && count_bits(run->shape.values) > 1 &&
+             run->place.rows > LONG_RUN_ROWS));
+}
 
-    if (search->open.place.rows != 0 && outranks(&search->open, best)) {
-        if (best->place.rows >= SHORT_RUN_ROWS && is_mostly_values(best) &&
-            (rank_of(best) == 2 ||
-             (best->has_header && count_bits(best->shape.values) > 1 &&
-              best->place.rows > LONG_RUN_ROWS))) {
-            search->rival = best->place.from;
-        }
+static void close_run(struct search *search) {
+    if (search->open.place.rows != 0 && !is_table(&search->best) &&
+        outranks(&search->open, &search->best)) {
         search->best = search->open;
     }
     search->open.place.rows = 0;
@@ -320,7 +320,7 @@ static void read_lines(struct search *search, size_t to) {
 }
 
 static struct search begin_search(struct qres_cell text) {
-    return (struct search){.text = text, .above = SIZE_MAX, .rival = SIZE_MAX};
+    return (struct search){.text = text, .above = SIZE_MAX};
 }
 
 static bool ends_in_data(const struct search *search) {
@@ -383,7 +383,6 @@ void qres_data_run_find(struct qres_data_run *run, struct qres_cell text) {
     }
     close_run(&search);
     *run = search.best.place;
-    run->rival = search.rival;
     if (run->rows != 0 &&
         ((rank_of(&search.best) == 0 &&
           (!search.best.has_header ||
@@ -391,35 +390,6 @@ void qres_data_run_find(struct qres_data_run *run, struct qres_cell text) {
          !continues_as_table(text, &search.best))) {
         run->rows = 0;
     }
-}
-
-static bool is_other_table(struct qres_cell text, const struct candidate *first,
-                           const struct candidate *later) {
-    return later->has_header && is_mostly_values(later) &&
-           (later->shape.times != first->shape.times ||
-            leads_with_value(&later->shape) !=
-                leads_with_value(&first->shape)) &&
-           !qres_lines_share_names(qres_line_at(text, first->place.above),
-                                   qres_line_at(text, later->place.above),
-                                   first->shape.separator);
-}
-
-size_t qres_data_run_next_table(struct qres_cell text,
-                                const struct qres_data_run *run) {
-    struct search search = begin_search(text);
-    struct candidate first = {.place = *run};
-
-    first.shape = shape_of(NULL, qres_line_at(text, run->from), run->separator);
-    search.at = run->to;
-    while (search.at < text.size && search.at < run->to + QRES_LOOK_SIZE) {
-        search.is_settled = false;
-        read_line(&search);
-        if ((search.is_settled || search.open.place.rows == SHORT_RUN_ROWS) &&
-            is_other_table(text, &first, &search.open)) {
-            return search.open.place.above;
-        }
-    }
-    return SIZE_MAX;
 }
 
 static bool begins_as_json(struct qres_cell text) {

@@ -462,6 +462,21 @@ static bool is_inside_table(const struct qres_dialect *dialect,
     return dialect->columns > 1;
 }
 
+/* Whether a short run, such as "Total,24", only ends a wider table of text. */
+static bool is_footer_run(struct qres_cell text,
+                          const struct qres_data_run *run) {
+    struct qres_dialect above = {
+        .separator = qres_line_guess_separator(qres_line_at(text, 0))};
+
+    above.columns =
+        (uint32_t)qres_row_count_cells(qres_line_at(text, 0), above.separator);
+    return run->rows < 3 && above.separator != QRES_BLANKS &&
+           qres_lines_count(text.text, run->from) > 3 &&
+           qres_row_count_cells(qres_line_at(text, run->from),
+                                above.separator) < above.columns &&
+           is_inside_table(&above, text, run);
+}
+
 /* Finds the delimiter and the preamble, from header->rows_from on. */
 static int find_layout(struct qres_dialect *dialect, struct qres_cut *cut,
                        struct qres_header *header, struct qres_cell text) {
@@ -475,7 +490,7 @@ static int find_layout(struct qres_dialect *dialect, struct qres_cut *cut,
         return QRES_OK;
     }
     qres_data_run_find(&run, rest);
-    if (run.rows == 0) {
+    if (run.rows == 0 || is_footer_run(rest, &run)) {
         return find_text_header(dialect, cut, header, text);
     }
     find_run_separator(dialect, cut, rest, &run);

@@ -10,7 +10,6 @@
 #include "text_csv_private.h"
 
 #include "fault.h"
-#include "native_only.h"
 
 static bool has_all_columns(const struct head_lines *lines, uint32_t index) {
     return lines->all.items[index].cells == lines->columns;
@@ -337,7 +336,6 @@ int qres_header_find_above(struct qres_header *header,
         .separator = dialect->separator != 0 ? dialect->separator : '\n',
         .columns = dialect->columns};
     int result = profile_run(&lines, text, run);
-    size_t at = SIZE_MAX;
 
     dialect->is_located = lines.profile.value_columns != 0;
     if (dialect->is_located) {
@@ -345,17 +343,11 @@ int qres_header_find_above(struct qres_header *header,
         *header = header_in(&lines, text);
     }
     if (lines.doubt != QRES_DOUBT_NONE) {
-        at = line_offset(&lines, lines.doubt_line, text);
-    } else if (dialect->is_located && run->rival < header->rows_from) {
-        lines.doubt = QRES_DOUBT_ROW;
-        at = run->rival;
-    } else if (NATIVE_ONLY(lines.first_row > 1)) {
-        lines.doubt = QRES_DOUBT_TABLE;
-        at = qres_data_run_next_table(text, run);
-    }
-    if (at != SIZE_MAX) {
         dialect->doubt = (uint8_t)lines.doubt;
-        dialect->doubt_line = qres_lines_count(text.text, at) + 1;
+        dialect->doubt_line =
+            qres_lines_count(text.text,
+                             line_offset(&lines, lines.doubt_line, text)) +
+            1;
     }
     head_lines_free(&lines);
     return result;

@@ -8,7 +8,6 @@
  * groups, types and units.
  */
 #include "header_doubts.h"
-#include "native_only.h"
 #include "text_csv_private.h"
 
 #define BLOCK_LINES 24 /* above the last line of words that may be the header */
@@ -508,8 +507,8 @@ static uint32_t skip_titles(const struct head_lines *lines, uint32_t top,
 /* ---- doubts -------------------------------------------------------------- */
 
 /*
- * One or two lines of numbers above a complete header row are settings. With a
- * timestamp, with names of their own, or if there are more, they are rows.
+ * One or two lines of numbers above a complete header row that names a time are
+ * settings. With a timestamp, or if there are more, they are rows.
  */
 static uint32_t skip_numeric_settings(struct head_lines *lines,
                                       uint32_t first) {
@@ -537,15 +536,12 @@ static uint32_t skip_numeric_settings(struct head_lines *lines,
         }
         return first;
     }
-    if (!line.has_time_name && upper_find_header_row(lines, first) != NO_LINE) {
+    if (!line.has_time_name) {
         /* A message among the first rows, or a second header row. */
         if (line.distinct > 1 || line.known != 0) {
             doubt(lines, QRES_DOUBT_NAMES, names);
         }
         return first;
-    }
-    if (!line.has_time_name) {
-        doubt(lines, QRES_DOUBT_ROW, first);
     }
     return find_like_data(lines, names);
 }
@@ -618,36 +614,31 @@ static void doubt_missing_header(struct head_lines *lines, uint32_t rows) {
     }
 }
 
-/* Without a header row, a line of values above a title may be a row. */
-static void doubt_omitted_rows(struct head_lines *lines, uint32_t rows) {
+/* Without a header row, a line like the data is a row even above a title. */
+static uint32_t find_row_among_titles(const struct head_lines *lines,
+                                      uint32_t rows) {
     for (uint32_t i = 0; i < rows; i++) {
         struct qres_line_facts line = head_facts(lines, i);
 
         if (line.marker == 0 && line.words == 0 && line.values >= 3 &&
             line.matches == line.values) {
-            doubt(lines, QRES_DOUBT_ROW, i);
-            return;
+            return i;
         }
     }
+    return rows;
 }
 
-/* A first row such as "*A,1.5" begins like a comment. */
-static void doubt_marked_row(struct head_lines *lines, uint32_t names,
-                             uint32_t rows) {
-    struct qres_line_facts line;
+/* A row such as "*A,1.5" begins like a comment, but without a space. */
+static bool is_marked_row(const struct head_lines *lines, uint32_t index) {
+    struct qres_line_facts line = head_facts(lines, index);
 
-    if (rows <= names + 1 || lines->column[0].role != QRES_ROLE_WORD) {
-        return;
-    }
-    line = head_facts(lines, rows - 1);
-    if (line.marker == 0) {
-        return;
+    if (line.marker == 0 || lines->column[0].role != QRES_ROLE_WORD ||
+        upper_line(lines, index).text[line.marker - 1] == ' ') {
+        return false;
     }
     line.marker = 0;
     line.has_data_word = true;
-    if (upper_is_like_data(lines, &line)) {
-        doubt(lines, QRES_DOUBT_ROW, rows - 1);
-    }
+    return upper_is_like_data(lines, &line);
 }
 
 /* ---- the choice ---------------------------------------------------------- */
@@ -773,19 +764,14 @@ static void choose_lines(struct head_lines *lines) {
         lines->names_from =
             (line.text[0] != '#' ? qres_line_marker_size(line) : 0);
         rows = skip_descriptions(lines, names, first);
-        if (NATIVE_ONLY(rows != 0)) {
-            doubt_marked_row(lines, names, rows);
+        while (rows > names + 1 && is_marked_row(lines, rows - 1)) {
+            rows--;
         }
     } else {
-        rows = skip_titles(lines, 0, first);
-        if (rows <= first && is_numeric_title(lines, rows)) {
-            doubt(lines, QRES_DOUBT_ROW, rows++);
-        }
+        rows = find_row_among_titles(lines, skip_titles(lines, 0, first));
+        rows += rows <= first && is_numeric_title(lines, rows);
         if (rows != 0) {
             doubt_missing_header(lines, rows);
-        }
-        if (NATIVE_ONLY(rows != 0)) {
-            doubt_omitted_rows(lines, rows);
         }
     }
     lines->names = names;

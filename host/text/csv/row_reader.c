@@ -396,7 +396,6 @@ static void begin_group(struct qres_row_reader *rows_in) {
     }
     rows_in->text.size = rest;
     rows_in->used = 0;
-    rows_in->rows_before += rows_in->rows;
     rows_in->rows = 0;
     rows_in->open = false;
     rows_in->spans.count = 0;
@@ -467,10 +466,6 @@ static void note_unsplit(struct qres_row_reader *rows_in,
     bool is_piece = row->irregular && row->size == QRES_TABLE_LINE_MAX &&
                     text[row->size - 1] != '\n';
 
-    if (row->irregular && rows_in->unsplit.first == 0) {
-        rows_in->unsplit = (struct qres_unsplit_rows){
-            rows_in->rows_before + rows_in->rows + 1, is_piece};
-    }
     row->irregular = row->irregular || rows_in->is_inside;
     rows_in->is_inside = is_piece;
 }

@@ -75,8 +75,6 @@ struct qres_row_reader {
     bool ended;
     bool flat;
     bool is_inside; /* the next bytes are the rest of a line that is too long */
-    uint64_t rows_before; /* in earlier groups */
-    struct qres_unsplit_rows unsplit;
     uint32_t failures;       /* of quotes, so far */
     uint32_t rows;           /* in the group */
     bool open;               /* its last row has no line ending */

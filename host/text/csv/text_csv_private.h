@@ -59,19 +59,10 @@ struct qres_data_run {
     size_t to;
     uint32_t rows;     /* 0: the text has no recognisable data rows */
     uint8_t separator; /* a first guess, possibly QRES_BLANKS */
-    /* The start of an earlier run that may be a table too, or SIZE_MAX. */
-    size_t rival;
 };
 
 /* Finds the first run of data rows that starts within the preamble limit. */
 void qres_data_run_find(struct qres_data_run *run, struct qres_cell text);
-
-/*
- * The line of words above a later table of another kind, within QRES_LOOK_SIZE
- * bytes after the run; else SIZE_MAX.
- */
-size_t qres_data_run_next_table(struct qres_cell text,
-                                const struct qres_data_run *run);
 
 /* ==== Head lines (head_lines.c) =========================================== */
 

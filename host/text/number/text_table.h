@@ -43,14 +43,12 @@ ARRAY_STRUCT(span_array, struct qres_span);
 
 /* ---- dialect: what the whole table shares ------------------------------ */
 
-/* Why the detected header row or first row may be wrong. */
+/* Why the detected header row may be wrong. */
 enum qres_head_doubt {
     QRES_DOUBT_NONE,
-    QRES_DOUBT_ROW,     /* a line of the preamble resembles the rows */
     QRES_DOUBT_NAMES,   /* a line among the first rows resembles a header row */
     QRES_DOUBT_SETTING, /* the header row resembles the settings above it */
     QRES_DOUBT_WIDTH,   /* a line of names has fewer cells than the rows */
-    QRES_DOUBT_TABLE,   /* a table of another kind follows */
     QRES_DOUBT_LENGTH   /* the preamble exceeds QRES_TABLE_PREAMBLE_MAX */
 };
 
@@ -372,13 +370,6 @@ struct qres_table_start {
 QRES_MUST_CHECK int qres_table_encoder_start(
     struct qres_table_encoder **encoder, const struct qres_table_start *start,
     uint32_t group_rows, qres_table_read *read, void *context);
-/* The first row that could not be split into cells. */
-struct qres_unsplit_rows {
-    uint64_t first;   /* counted from 1; 0: there is none */
-    bool is_too_long; /* otherwise its quotes do not match */
-};
-struct qres_unsplit_rows
-qres_table_encoder_unsplit(const struct qres_table_encoder *encoder);
 /*
  * Groups from here on have at most so many bytes of text, 2^20 and more: for
  * a caller that makes cells longer. QRES_TABLE_TEXT_MAX holds for what comes
