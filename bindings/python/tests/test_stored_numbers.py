@@ -34,10 +34,9 @@ def make_cells(count):
     return list(zip(*columns))
 
 
-def test_formats_and_malformed_rows(folder):
-    for inserted, end, malformed in (
-            ("", "\n", 0), ("", "", 0), ("\n", "\n\n", 0), ("reset\n", "\nEND\n", 2),
-            ("reset\r\n", "\n", 1)):
+def test_formats_and_extra_lines(folder):
+    for inserted, end in (("", "\n"), ("", ""), ("\n", "\n\n"),
+                          ("reset\n", "\nEND\n"), ("reset\r\n", "\n")):
         rows = make_cells(900)
         lines = [",".join(f"c{i}" for i in range(len(rows[0]))), *map(",".join, rows)]
         lines[700] = inserted + lines[700]
@@ -46,8 +45,7 @@ def test_formats_and_malformed_rows(folder):
         with qres.open(path) as table, warnings.catch_warnings(record=True) as caught:
             warnings.simplefilter("always")
             arrays = table.to_numpy()
-        assert [f" {malformed} malformed" in str(one.message) for one in caught] == (
-            [True] if malformed else []), [one.message for one in caught]
+        assert not caught, [one.message for one in caught]
         for array, cells in zip(arrays.values(), zip(*rows)):
             assert array.tolist() == [float(one) if one else None for one in cells]
 

@@ -113,7 +113,9 @@ static enum qres_extra classify_text(const struct qres_dialect *dialect,
         (line.cells <= dialect->columns || lacks_key)) {
         return footer;
     }
-    if (!is_prose(line.label)) {
+    /* Only a sentence explains surplus cells. */
+    if (!is_prose(line.label) ||
+        (line.filled > dialect->columns && !qres_cell_has(line.label, ' '))) {
         return QRES_EXTRA_NONE;
     }
     /* The rest of a row that was cut does not begin with a capital. */
