@@ -78,6 +78,7 @@ _Bool dataset_may_be_side_file(const char *path);
 const char *lake_check_name(const char *path);
 const char *lake_check_file(const char *path);
 _Bool dataset_is_single(const char *path);
+_Bool dataset_is_segment(const char *path);
 int dataset_open_listing(struct qres_dataset **, const char *const *paths,
                          const struct qres_options *, struct qres_error *);
 const char *dataset_listed_path(const struct qres_dataset *, size_t index);

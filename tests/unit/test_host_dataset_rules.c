@@ -215,7 +215,7 @@ static const struct rule_case {
       "s/own/series/1.qres", TWO},
      {"**/*.qres"},
      .table = "v:int64|1|2",
-     .refusal = "--partial"},
+     .refusal = "partial reads the rest"},
     {"a copy within a stream",
      {"archive/a/2025-06-01.qres", ONE, "archive/a/old/2025-06-01.qres", ONE,
       "archive/2025/06/2025-06-02.qres", TWO},
@@ -670,7 +670,11 @@ static void the_caller_lists_and_reads_files(void **state) {
     struct qres_dataset *dataset;
 
     (void)state;
-    must(qres_dataset_open_plan(&dataset, &plan, NULL, &error));
+    assert_int_equal(qres_dataset_open_plan(&dataset, &plan, NULL, &error),
+                     QRES_E_DATA);
+    assert_non_null(strstr(error.text, "0ld/: a recorder ignores"));
+    must(qres_dataset_open_plan(&dataset, &plan,
+                                &(struct qres_options){.partial = 1}, &error));
     expect_rows(dataset, NULL, "|1,x|2,y|3,-");
     qres_dataset_close(dataset);
     plan = (struct qres_dataset_plan){.inputs = &segment, .input_count = 1};
@@ -694,6 +698,7 @@ static int delete_b(void *context, uint64_t done, uint64_t total) {
 
 static void faults_of_plans_and_files(void **state) {
     const struct qres_options deleting = {.progress = delete_b};
+    const struct qres_options partial = {.notice = on_notice, .partial = 1};
     const struct qres_input input = {.path = "."};
     struct qres_dataset_plan plan = {
         .inputs = &input, .input_count = 1, .filename = "V"};
@@ -714,8 +719,7 @@ static void faults_of_plans_and_files(void **state) {
     assert_int_equal(truncate("b.qres", status.st_size - 1), 0);
     assert_int_equal(qres_dataset_open_plan(&dataset, &plan, NULL, NULL),
                      QRES_E_END);
-    plan.allows_truncated = 1;
-    must(qres_dataset_open_plan(&dataset, &plan, &listening, &error));
+    must(qres_dataset_open_plan(&dataset, &plan, &partial, &error));
     expect_notice("b.qres: truncated file");
     expect_rows(dataset, NULL, "|1|2");
     qres_dataset_close(dataset);

@@ -138,6 +138,7 @@ static int open_input(struct cat *cat, const struct options *options) {
 
     if (options->operand_count > 1 || options->filename ||
         options->partitions == QRES_PARTITIONS_ALL ||
+        dataset_is_segment(path) ||
         (strcmp(path, "-") != 0 && !dataset_is_single(path))) {
         cat->is_dataset = true;
         return open_dataset(cat, options);

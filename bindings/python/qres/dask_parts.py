@@ -52,7 +52,7 @@ def column_type(dataset: Dataset, name: str) -> ColumnType:
     field, place = dataset.field(name), dataset.places[name]
     flavor = dataset.note.flavors[place]
     if field.dtype.kind in "biu" and not flavor and field.categories is None and (
-            dataset.may_have(name, "null")):
+            dataset.recipe.refusals[place] or dataset.may_have(name, "null")):
         flavor = "masked"
     return ColumnType(field, flavor, dataset.note.traits.get(place, {}))
 

@@ -15,6 +15,7 @@ from typing import (
 
 import numpy as np
 
+from ._native import lib
 from .arrow_pandas import restore_index
 from .arrow_reading import Selection
 from .attributes import unpack_attrs
@@ -564,7 +565,7 @@ def open_inputs(inputs: list[Input], options: dict[str, Any],
     if len(inputs) == 1 and hive_partitioning is None and not (filename or listed_in):
         if data is not None:
             return Table([File(name, data, progress, options)])
-        if is_single(name):
+        if is_single(name) and not lib.dataset_is_segment(os.fsencode(name)):
             return Table([File(table_path(name), None, progress, options)])
     column = "filename" if filename is True else filename or None
     recipe = Recipe(inputs, options, column, hive_partitioning)

@@ -244,8 +244,8 @@ def test_a_frame_outlasts_rewrites(directory):
     assert whole.a.max().compute() == 1e6 and len(middle.compute()) == 3
     qres.append(path, {"a": [1e7]})
     qres.merge(path)
-    with unittest.TestCase().assertWarnsRegex(qres.Notice, "only the first 200000"):
-        assert np.array_equal(whole.a.compute(scheduler="sync"), values)
+    with raises(qres.DataError, "has changed"):
+        whole.a.compute(scheduler="sync")
 
 
 if __name__ == "__main__":

@@ -97,6 +97,10 @@ def test_text_that_changed_after_compression(directory):
     assert "remove that copy" in command("merge", "logs", "--unique", code=4)
     save("logs/a.csv", day_text(2))
     refused("logs", "a.csv: differs from a.qres", 24)
+    save("logs/a.csv", day_text(1, count=30))
+    save("more.csv", day_text(9))
+    command("append", "logs/a.qres", "more.csv")
+    refused("logs", "a.csv: differs from a.qres", 48)
 
 
 def test_text_beside_its_corrected_or_lossy_file(directory):
@@ -244,6 +248,10 @@ def test_stream_directory(directory):
     expect(str(stream), 6, readers=(*PYTHON_READERS[:2], query))
     os.chdir(stream)
     expect(".", 6, readers=(*PYTHON_READERS[:2], query))
+    qres.write(segment := "series/20250602-20250602_0-2_20250602.qres", {"v": [1, 2]})
+    for source, count in (".", 6), (segment, 2):
+        refused(source, "qres query", count, (*PYTHON_READERS[:2], query))
+        assert "qres query" in command("cat", source, code=4)
 
 
 def test_remote_directory(directory):

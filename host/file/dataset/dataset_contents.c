@@ -12,48 +12,27 @@
 
 #define SAMPLE_SIZE 16384
 
-static int read_given_input(void *context, uint64_t offset, void *out,
-                            size_t size, size_t *got, struct fault *fault) {
-    const struct qres_input *input = context;
-    int64_t count = 1;
-
-    for (*got = 0; *got < size && count > 0; *got += (size_t)count) {
-        count = input->read(input->context, offset + *got,
-                            (uint8_t *)out + *got, size - *got);
-        if (count < 0) {
-            return fault_set(fault, QRES_E_IO, "cannot read");
-        }
-    }
-    return QRES_OK;
+static struct qres_options options_of(struct qres_input input,
+                                      const char *prior) {
+    return (struct qres_options){.bytes = input.bytes,
+                                 .size = input.size,
+                                 .read = input.read,
+                                 .context = input.context,
+                                 .prior = prior};
 }
 
-/* Close `in` in any case. `input` must stay valid until then. */
-static int open_bytes(struct input *in, struct qres_input *input,
-                      struct fault *fault) {
-    *in = (struct input){.name = input->path, .fd = -1};
-    if (input->bytes != NULL) {
-        input_memory(in, input->bytes, (size_t)input->size);
-    } else if (input->read != NULL) {
-        in->source = read_given_input;
-        in->context = input;
-        in->can_seek = true;
-        in->size = input->size;
-    } else {
-        return input_open(in, input->path, fault);
-    }
-    return QRES_OK;
+/* Opens only the member `in`. Close the result in any case. */
+static struct qres_file *open_bytes(struct qres_input input,
+                                    struct fault *fault) {
+    const struct qres_options options = options_of(input, NULL);
+
+    return files_begin(input.path, &options, fault);
 }
 
-/* NULL if it is not a table. */
+/* NULL if it is unreadable. */
 static struct qres_file *open_table(struct qres_input input,
-                                    const struct qres_options *given) {
-    const struct qres_options options = {.bytes = input.bytes,
-                                         .size = input.size,
-                                         .read = input.read,
-                                         .context = input.context,
-                                         .prior = given->prior,
-                                         .only_qres = given->only_qres,
-                                         .partial = given->partial};
+                                    const char *prior) {
+    const struct qres_options options = options_of(input, prior);
     struct qres_file *file = NULL;
 
     (void)qres_open(&file, input.path, &options, NULL);
@@ -63,7 +42,7 @@ static struct qres_file *open_table(struct qres_input input,
 /* ---- copies ------------------------------------------------------------- */
 
 struct text_comparison {
-    struct input text;
+    struct input *text;
     struct fault fault;
     bool differs;
 };
@@ -78,7 +57,7 @@ static int compare_restored(void *context, const void *bytes, size_t size) {
         size_t got = 0;
 
         comparison->differs =
-            input_read(&comparison->text, own, wanted, &got,
+            input_read(comparison->text, own, wanted, &got,
                        &comparison->fault) != QRES_OK ||
             memcmp(own, (const uint8_t *)bytes + at, got) != 0;
         if (comparison->differs || got < wanted) {
@@ -91,47 +70,49 @@ static int compare_restored(void *context, const void *bytes, size_t size) {
 static enum dataset_match match_bytes(const struct qres_file *file,
                                       struct qres_input source) {
     struct text_comparison comparison = {0};
+    struct fault *fault = &comparison.fault;
+    struct qres_file *text = open_bytes(source, fault);
     enum dataset_match match = DATASET_DIFFERENT;
 
-    if (open_bytes(&comparison.text, &source, &comparison.fault) == QRES_OK &&
-        input_unpack(&comparison.text, &comparison.fault) == QRES_OK) {
-        int result = qres_file_export(file, NULL, QRES_ORIGINAL,
-                                      compare_restored, &comparison, NULL);
+    if (fault->result == QRES_OK && input_unpack(&text->in, fault) == QRES_OK) {
+        bool is_whole;
         uint8_t next;
         size_t got;
 
-        if (comparison.differs || input_read(&comparison.text, &next, 1, &got,
-                                             &comparison.fault) != QRES_OK) {
-            match = DATASET_DIFFERENT;
-        } else if (got == 0) {
-            match = result == QRES_OK ? DATASET_IDENTICAL : DATASET_PREFIX;
-        } else if (result == QRES_OK) {
-            match = DATASET_CONTINUED;
+        comparison.text = &text->in;
+        is_whole = qres_file_export(file, NULL, QRES_ORIGINAL, compare_restored,
+                                    &comparison, NULL) == QRES_OK;
+        if (!comparison.differs &&
+            input_read(&text->in, &next, 1, &got, fault) == QRES_OK) {
+            match = !is_whole  ? (got == 0 ? DATASET_PREFIX : DATASET_DIFFERENT)
+                    : got == 0 ? DATASET_IDENTICAL
+                               : DATASET_CONTINUED;
         }
     }
-    input_close(&comparison.text);
+    qres_file_close(text);
     return match;
 }
 
 enum dataset_match dataset_match_source(const char *compressed,
                                         const char *source, const char *prior) {
-    struct qres_file *file =
-        open_table((struct qres_input){.path = compressed},
-                   &(struct qres_options){.prior = prior, .only_qres = 1});
-    enum dataset_match match =
-        file != NULL ? match_bytes(file, (struct qres_input){.path = source})
-                     : DATASET_DIFFERENT;
+    const struct qres_options options = {.prior = prior, .only_qres = 1};
+    enum dataset_match match = DATASET_DIFFERENT;
+    struct qres_file *file = NULL;
 
+    if (qres_open(&file, compressed, &options, NULL) == QRES_OK) {
+        match = match_bytes(file, (struct qres_input){.path = source});
+    }
     qres_file_close(file);
     return match;
 }
 
 bool dataset_is_lossy(const struct qres_file *file) {
+    uint64_t count = qres_file_info(file)->field_count;
     double bounds[QRES_COLUMNS_MAX] = {0};
     bool is_lossy = false;
 
     (void)files_read_bounds(file, bounds, NULL);
-    for (uint32_t i = 0; i < file->info.field_count; i++) {
+    for (uint64_t i = 0; i < count; i++) {
         is_lossy |= bounds[i] > 0;
     }
     return is_lossy;
@@ -144,30 +125,59 @@ static int compare_file_times(struct platform_time a, struct platform_time b) {
                      (a.nanoseconds < b.nanoseconds);
 }
 
+/* Adds the values of the first timestamp column, and returns their total. */
+static uint32_t collect_times(const struct qres_file *file,
+                              struct name_table *times) {
+    const char *names[] = {NULL, NULL};
+    const struct qres_batch *batch;
+    struct qres_rows *rows = NULL;
+
+    for (uint64_t i = file->info.field_count; i-- != 0;) {
+        if (file->fields[i].kind == QRES_TIME) {
+            names[0] = file->fields[i].name;
+        }
+    }
+    (void)qres_file_read(file, &(struct qres_selection){.names = names}, &rows,
+                         NULL);
+    while (rows != NULL && qres_rows_next(rows, &batch, NULL) == QRES_OK &&
+           batch->row_count != 0) {
+        const uint8_t *values = batch->cells[0].values;
+
+        for (uint64_t i = 0; i < batch->row_count; i++) {
+            (void)name_table_add(times, (struct qres_cell){values + 8 * i, 8});
+        }
+    }
+    qres_rows_close(rows);
+    return times->count;
+}
+
+/* Whether a file has a row for each row of its copy, whatever the values. */
+static bool covers_rows(const struct qres_file *file, struct qres_input copy) {
+    struct qres_file *other = open_table(copy, NULL);
+    struct name_table times = {0};
+    bool covers = other != NULL && qres_file_info(other)->row_count <=
+                                       qres_file_info(file)->row_count;
+    uint32_t count = covers ? collect_times(file, &times) : 0;
+
+    covers = covers && (count == 0 || collect_times(other, &times) == count);
+    name_table_free(&times);
+    qres_file_close(other);
+    return covers;
+}
+
 /*
  * A file that was written after the copy has been corrected, and a lossy one
- * has rounded its values. Only a kept version explains that it has fewer rows.
+ * has rounded its values. Only a kept version explains that it lacks rows.
  */
 static bool explains_difference(const struct qres_file *file, bool is_newer,
                                 struct qres_input copy) {
     const char *name = platform_base_name(file->name);
-    const struct qres_info *info = qres_file_info(file);
-    struct qres_file *other;
-    bool has_all_rows;
+    const char *versions =
+        STATE_PATH("%.*s" UNDO_DIRECTORY "/%s~", (int)(name - file->name),
+                   file->name, name);
 
-    if (is_newer && platform_exists(STATE_PATH("%.*s" UNDO_DIRECTORY "/%s~",
-                                               (int)(name - file->name),
-                                               file->name, name))) {
-        return true;
-    }
-    if (info == NULL || (!is_newer && !dataset_is_lossy(file))) {
-        return false;
-    }
-    other = open_table(copy, &(struct qres_options){0});
-    has_all_rows = other != NULL && qres_file_info(other) != NULL &&
-                   other->info.row_count <= info->row_count;
-    qres_file_close(other);
-    return has_all_rows;
+    return is_newer ? platform_exists(versions) || covers_rows(file, copy)
+                    : dataset_is_lossy(file) && covers_rows(file, copy);
 }
 
 enum dataset_match dataset_match_copy(struct qres_input kept,
@@ -191,7 +201,7 @@ enum dataset_match dataset_match_copy(struct qres_input kept,
         }
         is_newer = order > 0;
     }
-    file = open_table(kept, &(struct qres_options){.prior = prior});
+    file = open_table(kept, prior);
     if (file == NULL) {
         return DATASET_PREFIX; /* reading it reports the cause */
     }
@@ -260,7 +270,6 @@ static bool has_table_columns(const struct qres_file *file,
 /* Of text, only the complete lines of a sample are parsed. */
 static bool sample_holds_rows(struct qres_input input, struct input *in,
                               const struct qres_dataset *dataset) {
-    struct qres_options options = {.partial = 1};
     uint8_t sample[SAMPLE_SIZE];
     struct fault fault = {0};
     struct qres_file *file;
@@ -278,41 +287,42 @@ static bool sample_holds_rows(struct qres_input input, struct input *in,
                 size < sizeof sample || sample[end - 1] == '\n' ? end : 0;
         }
     }
-    options.prior = dataset != NULL ? dataset->reporter.options.prior : NULL;
-    file = open_table(input, &options);
-    holds_rows = file != NULL && qres_file_info(file) != NULL &&
-                 file->info.row_count != 0 && has_table_columns(file, dataset);
+    file = open_table(input,
+                      dataset != NULL ? dataset->reporter.options.prior : NULL);
+    holds_rows = file != NULL && qres_file_info(file)->row_count != 0 &&
+                 has_table_columns(file, dataset);
     qres_file_close(file);
     return holds_rows;
 }
 
-bool dataset_holds_rows(const struct qres_input *given,
+bool dataset_holds_rows(const struct qres_input *input,
                         const struct qres_dataset *dataset) {
-    struct qres_input input = *given;
     uint8_t bytes[SAMPLE_SIZE];
     struct qres_cell end = {bytes, 0};
     struct fault fault = {0};
-    struct input in;
-    bool holds_rows = false;
+    struct qres_file *file = open_bytes(*input, &fault);
+    bool holds_rows;
 
-    if (open_bytes(&in, &input, &fault) != QRES_OK || in.size == 0) {
-        input_close(&in);
-        return false;
+    if (fault.result == QRES_OK) {
+        uint64_t size = file->in.size;
+
+        (void)input_read_at(&file->in,
+                            size > SAMPLE_SIZE ? size - SAMPLE_SIZE : 0, bytes,
+                            sizeof bytes, &end.size, &fault);
     }
-    (void)input_read_at(&in,
-                        in.size > sizeof bytes ? in.size - sizeof bytes : 0,
-                        bytes, sizeof bytes, &end.size, &fault);
-    if (path_has_extension(input.path, COLUMNAR_EXTENSIONS) ||
-        (end.size > 4 && memcmp(bytes + end.size - 4, "PAR1", 4) == 0)) {
+    if (end.size == 0) {
+        holds_rows = false;
+    } else if (path_has_extension(input->path, COLUMNAR_EXTENSIONS) ||
+               (end.size > 4 && memcmp(bytes + end.size - 4, "PAR1", 4) == 0)) {
         holds_rows = mentions_columns(end, dataset);
-    } else if (path_has_extension(input.path, ".zip")) {
+    } else if (path_has_extension(input->path, ".zip")) {
         holds_rows = mentions(end, ".csv") || mentions(end, ".tsv") ||
                      mentions(end, ".qres") || mentions(end, ".parquet");
-    } else if (path_has_extension(input.path, PACKED_EXTENSIONS)) {
-        holds_rows = dataset_names_table(input.path);
+    } else if (path_has_extension(input->path, PACKED_EXTENSIONS)) {
+        holds_rows = dataset_names_table(input->path);
     } else {
-        holds_rows = sample_holds_rows(input, &in, dataset);
+        holds_rows = sample_holds_rows(*input, &file->in, dataset);
     }
-    input_close(&in);
+    qres_file_close(file);
     return holds_rows;
 }

@@ -41,17 +41,6 @@ static bool names_directory(const char *path) {
            status.kind == PLATFORM_DIRECTORY;
 }
 
-/* Of the last component, which may end in a slash. */
-static size_t name_offset(const char *path) {
-    size_t size = strlen(path);
-
-    size -= size != 0;
-    while (size != 0 && path[size - 1] != '/') {
-        size--;
-    }
-    return size;
-}
-
 bool dataset_is_single(const char *path) {
     return !names_directory(path) &&
            (strpbrk(path + platform_root_size(path), "*?[") == NULL ||
@@ -465,16 +454,16 @@ static int select_files(struct path_lister *lister, const char *place,
     struct qres_dataset *dataset = lister->dataset;
     struct dataset_file *files = dataset->files.items;
     size_t count = dataset->files.count;
-    const char *checked = NULL; /* the latest Parquet file */
+    const char *checked = ""; /* the latest Parquet file */
 
     qsort(files + first, count - first, sizeof *files, compare_table_paths);
     for (size_t i = first; i < count; i++) {
         const char *path = files[i].path;
+        size_t parent_size = (size_t)(dataset_last_name(path) - path);
 
         if (dataset_is_local(&files[i].input) &&
             path_has_extension(path, ".parquet") &&
-            (checked == NULL || name_offset(checked) != name_offset(path) ||
-             strncmp(checked, path, name_offset(path)) != 0)) {
+            (parent_size == 0 || strncmp(checked, path, parent_size) != 0)) {
             RETURN_IF_ERROR(refuse_lake(lister, lake_check_file(path)));
             checked = path;
         }
@@ -522,7 +511,7 @@ static int refuse_empty_listing(const struct path_lister *lister,
     path = dataset->skipped.items[first_skipped].path;
     return fault_set(lister->fault, QRES_E_FOUND,
                      "no matching files found, only such as %.40s; %s",
-                     path + name_offset(path), dataset_skipped_remedy(path));
+                     dataset_last_name(path), dataset_skipped_remedy(path));
 }
 
 static int add_listing(struct path_lister *lister, const char *place,

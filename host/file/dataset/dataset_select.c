@@ -14,11 +14,8 @@
 #include "directories.h"
 #include "qres-files.h"
 #include "dataset_select.h"
-#include "lake_log.h"
 #include "output_name.h"
 #include "format_table.h"
-
-#define UUID_TEXT_SIZE 36
 
 #define TEMPORARY_EXTENSIONS "~ .bak .tmp .temp .part .crdownload .qres-tail"
 #define DOCUMENT_EXTENSIONS                                                    \
@@ -54,8 +51,7 @@ static bool strip_extension(const char *path, size_t *size,
     return true;
 }
 
-/* The last component, with its trailing slash if it has one. */
-static const char *last_component(const char *path) {
+const char *dataset_last_name(const char *path) {
     size_t size = strlen(path);
 
     size -= size != 0;
@@ -142,7 +138,7 @@ bool dataset_may_be_side_file(const char *path) {
     const char *dot;
     size_t size;
 
-    (void)snprintf(name, sizeof name, "%s", last_component(path));
+    (void)snprintf(name, sizeof name, "%s", dataset_last_name(path));
     size = strlen(name);
     if (!strip_extension(name, &size, ".qres")) {
         return false;
@@ -203,7 +199,7 @@ static bool is_two_below_archive(const char *path) {
 
 /* The start of a path up to archive/STREAM/, if only one component follows. */
 static size_t stream_prefix_size(const char *path) {
-    const char *name = last_component(path);
+    const char *name = dataset_last_name(path);
 
     for (const char *at = path; (at = strstr(at, "/archive/")) != NULL; at++) {
         const char *slash = strchr(at + strlen("/archive/"), '/');
@@ -216,13 +212,13 @@ static size_t stream_prefix_size(const char *path) {
 }
 
 size_t dataset_stream_size(const char *remote_file) {
-    return names_daily_file(last_component(remote_file))
+    return names_daily_file(dataset_last_name(remote_file))
                ? stream_prefix_size(remote_file)
                : 0;
 }
 
 bool dataset_is_segment(const char *path) {
-    return names_segment(last_component(path));
+    return names_segment(dataset_last_name(path));
 }
 
 /* New rows are only in the log, but their writer leaves its lock file here. */
@@ -240,7 +236,7 @@ bool dataset_has_tagged_rows(const char *path, const char *remote_file) {
  * stream that was copied elsewhere, the names of its segments tell.
  */
 bool dataset_holds_series(const char *path, const char *remote_file) {
-    if (strcmp(last_component(path), "series/") != 0) {
+    if (strcmp(dataset_last_name(path), "series/") != 0) {
         return false;
     }
     if (remote_file != NULL) {
@@ -250,7 +246,7 @@ bool dataset_holds_series(const char *path, const char *remote_file) {
 }
 
 bool dataset_is_plain_directory(const char *path) {
-    return strchr(last_component(path), '=') == NULL &&
+    return strchr(dataset_last_name(path), '=') == NULL &&
            !dataset_skips_directory(path, DATASET_HIDDEN);
 }
 
@@ -271,7 +267,7 @@ bool dataset_is_in_stream(const char *path) {
 }
 
 bool dataset_skips_directory(const char *path, enum dataset_entry first) {
-    return dataset_classify(last_component(path), 0) >= first;
+    return dataset_classify(dataset_last_name(path), 0) >= first;
 }
 
 /* Of a deletion in a day file (spec/deletion.md 3.2): DAY.qres.cuts or .N~ */
@@ -318,18 +314,8 @@ static enum dataset_entry classify_directory(const char *name, size_t size) {
                                                                : DATASET_TABLE;
 }
 
-/* Of Spark, Hadoop, Iceberg, file managers and QRES itself. */
-static bool is_bookkeeping_file(const char *path, const char *name) {
-    size_t parent = strlen("metadata/");
-
-    if ((size_t)(name - path) >= parent &&
-        strncmp(name - parent, "metadata/", parent) == 0 &&
-        (strcmp(name, "version-hint.text") == 0 ||
-         lake_check_name(path) != NULL ||
-         (strlen(name) > UUID_TEXT_SIZE &&
-          path_has_extension(name, ".avro .stats .puffin")))) {
-        return true;
-    }
+/* Of Spark, Hadoop, file managers and QRES itself. */
+static bool is_bookkeeping_file(const char *name) {
     return is_one_of(name, strlen(name),
                      ".qres-* ._* .DS_Store Thumbs.db _SUCCESS _started_* "
                      "_committed_* _metadata _common_metadata") ||
@@ -338,30 +324,20 @@ static bool is_bookkeeping_file(const char *path, const char *name) {
 }
 
 /* See docs/reference/state-directory.md. */
-static bool describes_stream(const char *path, const char *name) {
-    char directory[DATASET_PATH_SIZE];
-
-    if (strcmp(name, "measurements") != 0) {
-        return is_one_of(name, strlen(name),
-                         "lock owner time-zone time-columns repeated-times") ||
-               (strncmp(name, "sequence-", 9) == 0 && name - path >= 7 &&
-                strncmp(name - 7, "series/", 7) == 0);
-    }
-    /* A table could have this name too. */
-    (void)snprintf(directory, sizeof directory, "%.*s.", (int)(name - path),
-                   path);
-    return stream_prefix_size(path) != 0 ||
-           contains_name(directory, names_daily_file);
+static bool describes_stream(const char *name) {
+    return is_one_of(name, strlen(name),
+                     "lock owner time-zone time-columns repeated-times "
+                     "sequence-*");
 }
 
-static enum dataset_entry classify_file(const char *path, const char *name) {
+static enum dataset_entry classify_file(const char *name) {
     bool is_document =
         is_one_of(name, strlen(name),
                   "README* Readme* readme* LICENSE* License* "
                   "license* COPYING NOTICE AUTHORS CHANGELOG "
                   "VERSION Makefile Dockerfile MD5SUMS SHA256SUMS #*");
 
-    if (is_bookkeeping_file(path, name)) {
+    if (is_bookkeeping_file(name)) {
         return DATASET_BOOKKEEPING;
     }
     if (name[0] == '.') {
@@ -373,7 +349,7 @@ static enum dataset_entry classify_file(const char *path, const char *name) {
     if (may_name_table(name)) {
         return DATASET_TABLE;
     }
-    if (is_document || name[0] == '~' || describes_stream(path, name)) {
+    if (is_document || name[0] == '~' || describes_stream(name)) {
         return DATASET_OTHER;
     }
     if (path_has_extension(name, TEMPORARY_EXTENSIONS)) {
@@ -390,7 +366,7 @@ enum dataset_entry dataset_classify(const char *path, size_t root_size) {
         size_t size = strcspn(name, "/");
         enum dataset_entry own = name[size] == '/'
                                      ? classify_directory(name, size)
-                                     : classify_file(path, name);
+                                     : classify_file(name);
 
         kind = own > kind ? own : kind;
         name += size + (name[size] == '/');
@@ -465,7 +441,7 @@ static int check_table_part(struct qres_dataset *dataset, size_t index,
     struct dataset_file *file = &dataset->files.items[index];
     uint64_t count = dataset_member_at(dataset, index).row_count;
     const char *time = find_missing_time(dataset, index, usual);
-    const char *other = last_component(usual->path);
+    const char *other = dataset_last_name(usual->path);
     uint64_t shared = count_shared_columns(file, usual);
     bool is_misplaced = (file->lacks_header || usual->lacks_header) &&
                         file->names_checksum != usual->names_checksum;
@@ -536,7 +512,7 @@ static int collect_entries(struct qres_dataset *dataset, size_t first,
                            struct entry_array *entries) {
     for (size_t i = first; i < dataset->files.count; i++) {
         struct dataset_file *file = &dataset->files.items[i];
-        const char *name = last_component(file->path);
+        const char *name = dataset_last_name(file->path);
         bool is_in_directory = origin >= DATASET_DIRECTORY;
         struct listed_entry entry = is_in_directory
                                         ? describe_listed(file->path, i)
@@ -544,8 +520,7 @@ static int collect_entries(struct qres_dataset *dataset, size_t first,
 
         file->is_dropped |=
             (origin != DATASET_LIST && belongs_to_deletion(name)) ||
-            (is_in_directory &&
-             classify_file(file->path, name) > DATASET_SKIPPED);
+            (is_in_directory && classify_file(name) > DATASET_SKIPPED);
         file->is_skipped |=
             is_in_directory &&
             (!entry.is_readable || entry.rank == RANK_FOREIGN ||
@@ -576,7 +551,7 @@ static int choose_copy(struct qres_dataset *dataset, struct dataset_file **kept,
             dataset, copy->path, fault,
             "differs from %.50s; remove the outdated copy, or rename one if "
             "they have different rows",
-            last_component(first->path));
+            dataset_last_name(first->path));
     }
     copy->is_dropped = true;
     return string_array_add(&dataset->copies, copy->path);

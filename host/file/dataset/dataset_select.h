@@ -37,7 +37,7 @@ enum dataset_entry dataset_classify(const char *path, size_t root_size);
  * Whether a sample of a file has rows with the columns of a dataset. Without a
  * dataset, any table with numbers or timestamps counts.
  */
-bool dataset_holds_rows(const struct qres_input *given,
+bool dataset_holds_rows(const struct qres_input *input,
                         const struct qres_dataset *dataset);
 
 /*

@@ -205,6 +205,8 @@ struct qres_dataset {
 
 /* Whether a path names one table, and neither a directory nor a pattern. */
 bool dataset_is_single(const char *path);
+/* Whether it is named like a recorder's segment, which datasets refuse. */
+bool dataset_is_segment(const char *path);
 
 /* ---- dataset_schema.c --------------------------------------------------- */
 

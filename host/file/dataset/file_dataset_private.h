@@ -185,6 +185,8 @@ int dataset_find_other_tables(struct qres_dataset *dataset,
                               struct fault *fault);
 /* Whether the columns of a known text table have only the names c0, c1, ... */
 bool dataset_lacks_header(const struct qres_file *file);
+/* The last component, with its trailing slash if it has one. */
+const char *dataset_last_name(const char *path);
 /* Whether a directory reads such a name, at least after it is unpacked. */
 bool dataset_names_table(const char *path);
 const char *dataset_skipped_remedy(const char *path);
@@ -196,7 +198,6 @@ bool dataset_is_plain_directory(const char *path);
 bool dataset_holds_series(const char *path, const char *remote_file);
 /* Whether such a directory has segments, or the log may have rows for it. */
 bool dataset_has_tagged_rows(const char *path, const char *remote_file);
-bool dataset_is_segment(const char *path);
 /* For a daily file of a stream, the length of its directory; otherwise 0. */
 size_t dataset_stream_size(const char *remote_file);
 /* Whether a local directory is within a stream's, and may contain tables. */

@@ -40,14 +40,6 @@ void files_preamble_free(struct files_preamble *preamble);
 
 /* ==== Open files ========================================================== */
 
-/*
- * The file as it is named, nothing of it read; to be closed also after a fault.
- * NULL: there is no memory.
- */
-struct qres_file *files_begin(const char *path,
-                              const struct qres_options *options,
-                              struct fault *fault);
-
 /* files_details.c */
 void files_details_free(struct files_details *own);
 /* NULL until qres_file_details has run. */

@@ -173,6 +173,13 @@ void files_say_times(const struct qres_file *file,
 void files_say_cells(const struct qres_file *file, struct unconverted *cells,
                      const char *fate);
 
+/*
+ * The file as it is named, nothing of it read; to be closed also after a fault.
+ * NULL: there is no memory.
+ */
+struct qres_file *files_begin(const char *path,
+                              const struct qres_options *options,
+                              struct fault *fault);
 /* Like qres_open; the result is as for files_begin. */
 struct qres_file *files_open(const char *path,
                              const struct qres_options *options,
