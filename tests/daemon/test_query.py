@@ -155,6 +155,16 @@ def array_of_several_days_uses_tmpdir(node):
     assert done.returncode != 0 and b"set TMPDIR" in done.stderr, done
 
 
+def odd_cell_leaves_the_numbers_of_its_day(node):
+    rows = [f"2025-03-01T{i // 60:02}:{i % 60:02}:00Z,{i} W,NA\n" for i in range(600)]
+    rows[300] = rows[300].replace("300 W", "1.02 kW")
+    assert node.record("time,power,spare\n" + "".join(rows)) == 0
+    done = command(node, "x", "--jsonl")
+    found = [json.loads(line) for line in done.stdout.splitlines()]
+    assert [row["power"] for row in found[299:302]] == [299, "1.02 kW", 301], done
+    assert {row["spare"] for row in found} == {None}
+
+
 if __name__ == "__main__":
     sys.exit(
         main(
@@ -164,6 +174,7 @@ if __name__ == "__main__":
                 damaged_day_does_not_hide_later_days,
                 parameters_select_columns_devices_and_unix_times,
                 array_of_several_days_uses_tmpdir,
+                odd_cell_leaves_the_numbers_of_its_day,
             )
         )
     )
