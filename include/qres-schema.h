@@ -117,8 +117,9 @@ int qres_arrow_write(const char *path, struct ArrowArrayStream *stream,
 const char *qres_file_encoding(const struct qres_file *file);
 
 /*
- * Returns NULL, or a warning if text that was read so far may have been
- * converted wrongly: the encoding is doubtful, or bytes were invalid in it. The
+ * After qres_file_info or qres_file_details, returns NULL, or a warning if a
+ * column name may be wrong: the encoding is doubtful, or bytes are invalid in
+ * it. Reading such a name or cell fails without the option `partial`. The
  * `notice` callback receives the same warning once. The file owns the string.
  */
 const char *qres_file_encoding_warning(const struct qres_file *file);

@@ -40,7 +40,7 @@ struct qres_options reading_report(struct reading *reading, const char *name,
 /* Says the error, if there was one. */
 enum exit_code reading_say(const struct reading *reading,
                            const char *truncated); /* see fault_remedy */
-/* Warns if the text that was read may be in another encoding. Accepts NULL. */
+/* Warns if column names may be in another encoding. Accepts NULL. */
 void say_encoding(const struct qres_file *file, const char *name);
 void reading_close(struct reading *reading);
 

@@ -140,9 +140,6 @@ static void report(const struct appending *task,
 
     table_head_describe(&task->job.head, task->in.name, head);
     warn_of_skipped_lines(task);
-    if (task->job.head.json.notice[0] != '\0') {
-        say("%s: warning: %s", task->in.name, task->job.head.json.notice);
-    }
     if (task->options->json) {
         json_open(&json, NULL, '{');
         json_text(&json, "file", task->file.name);

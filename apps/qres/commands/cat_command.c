@@ -237,7 +237,6 @@ static enum exit_code say_result(const struct cat *cat,
     }
     if (!options->quiet) {
         say_left_out(counts, name);
-        say_encoding(cat->from.file, name);
     }
     if (!options->quiet && !cat->is_dataset &&
         options->hints.column_types != NULL &&

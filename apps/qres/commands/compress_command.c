@@ -692,11 +692,9 @@ static void report_compressed(const struct task *task) {
     const struct compress_job *job = &task->job;
 
     say_uncut(task, table_limits_exceeded(&job->head, &job->pack));
-    if (job->head.json.notice[0] != '\0') {
-        say("%s: warning: %s", task->path, job->head.json.notice);
-    }
-    if (job->encoding.warning[0] != '\0' && !task->options->quiet) {
-        say("%s: warning: %s", task->in.name, job->encoding.warning);
+    if (job->head.rewrite.is_incomplete) {
+        say("%s: warning: the text is stored, but queries will fail: %s",
+            task->path, qres_json_loss(&job->head.rewrite));
     }
     say_header_doubt(task, &job->head);
     report_all(task, &job->pack, &task->counts);

@@ -15,7 +15,6 @@ from ._native import ffi, lib
 from .casting import null_array, null_mask
 from .errors import SpaceError, UsageError
 from .logical import Logical, fill_logical, logical_dtype
-from .names import decode
 
 DTYPES: dict[int, str] = {
     lib.QRES_F64: "f8", lib.QRES_F32: "f4",
@@ -58,13 +57,9 @@ def view_of(column: Any, pointer: Any, size: int) -> Any:
 class Gathered:
     """A column while its batches come."""
 
-    def __init__(self, kind: int, rows: int, is_escaped: bool,
-                 logical: Logical) -> None:
-        """is_escaped: Python wrote it, so bytes that are not UTF-8 were surrogates."""
+    def __init__(self, kind: int, rows: int, logical: Logical) -> None:
         self.dtype = np.dtype(DTYPES[kind])
-        self.is_escaped = is_escaped
         self.is_binary = logical.type == "binary"
-        self.guessed = 0  # cells that were decoded as Windows-1252
         self.expected = rows
         self.values = np.empty(0, self.dtype)
         self.missing: Optional[np.ndarray] = None
@@ -119,19 +114,10 @@ class Gathered:
         if self.is_binary or data.isascii():
             whole = data if self.is_binary else data.decode("ascii")
             texts[:] = [whole[a:b] for a, b in spans]
-        else:
-            texts[:] = [self.decode(data[a:b], uses)
-                        for (a, b), uses in zip(spans, np.bincount(codes).tolist())]
+        else:  # a program that wrote other bytes than UTF-8 gets them back
+            texts[:] = [data[a:b].decode("utf-8", "surrogateescape") for a, b in spans]
         found: np.ndarray = texts.take(codes)
         return found
-
-    def decode(self, data: bytes, rows: int) -> str:
-        try:
-            return data.decode("utf-8", "surrogateescape" if self.is_escaped
-                               else "strict")
-        except UnicodeDecodeError:
-            self.guessed += rows
-            return decode(data)
 
     def resize(self, rows: int) -> None:
         values = np.empty(rows, self.dtype)

@@ -79,7 +79,7 @@ class SeriesPart:
                          ffi.new("struct series_column[]", members), len(members))
         arrays, count = {}, table.batch.row_count
         for i, (name, column) in enumerate(own.items()):
-            gathered = Gathered(column.kind, count, False, Logical())
+            gathered = Gathered(column.kind, count, Logical())
             gathered.take(table.batch.cells[i], count)
             arrays[name] = gathered.array()
         return arrays, count

@@ -42,7 +42,7 @@ def read_categories(kind: int, types: Any, note: Note) -> Optional[Array]:
     """The stored values of the categories in a struct qres_logical."""
     if not types.categories:
         return None
-    listed = Gathered(kind, types.category_count, note.is_python, read_logical(types))
+    listed = Gathered(kind, types.category_count, read_logical(types))
     if types.category_count:
         listed.take(types.categories[0], types.category_count)
     return listed.array()

@@ -4,21 +4,15 @@ A file has unique, non-empty names without NUL. A frame's labels that do not fit
 rules are stored under a substitute, and the note has the original.
 """
 
-import codecs
 from collections.abc import Iterable, Sequence
 from typing import Any, Optional
 
 NAMES_MAX = 1 << 19  # bytes; half of a file's limit, which includes units
-WINDOWS_1252 = "".join(bytes([byte]).decode("cp1252", "ignore") or chr(byte)
-                       for byte in range(256))
 
 
 def decode(data: bytes) -> str:
-    """UTF-8 if it is valid, otherwise Windows-1252, which accepts every byte."""
-    try:
-        return data.decode("utf-8")
-    except UnicodeDecodeError:
-        return codecs.charmap_decode(data, "strict", WINDOWS_1252)[0]
+    """A name that a program wrote may not be UTF-8; its other bytes are escaped."""
+    return data.decode("utf-8", "backslashreplace")
 
 
 def make_unique(preferred: Sequence[Optional[str]],

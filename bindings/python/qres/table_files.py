@@ -22,7 +22,7 @@ from .errors import DataError, notify
 from .fields import Field, read_field
 from .listing import PathLike
 from .logical import Logical, decode_values
-from .names import decode, listed_names
+from .names import listed_names
 from .notes import Note, read_note, restore
 from .pushdown import Clause, Condition, lend_filters
 from .sources import Source
@@ -135,11 +135,6 @@ class Reader(abc.ABC):
                 "".join(names).isprintable()):  # surrogates are not
             names = listed_names(stored, self.note.names)
             self.places.update({name: i for i, name in enumerate(names)})
-            for raw, name in zip(stored, names):
-                if decode(raw).encode() != raw:
-                    notify(f"{self.path}: column names are not valid UTF-8 and are "
-                           f"decoded as Windows-1252, such as \"{name}\"")
-                    break
         self.kinds = {name: field.kind for name, field in zip(names, fields)}
         self.fields = [read_field(name, fields[i], types[i], self.note, i)
                        for i, name in enumerate(names)]
@@ -196,16 +191,13 @@ class Reader(abc.ABC):
         count = 0 if is_filtered else max(end - choice.first, 0)
         fields = list(map(self.field, choice.names))
         columns = [(GatheredForArrow if field.name in choice.for_arrow else Gathered)(
-            self.kinds[field.name], count, self.note.is_python, field.logical)
+            self.kinds[field.name], count, field.logical)
             for field in fields]
         if end > choice.first and columns:
             self.gather(choice, columns)
         arrays = {}
         for name, field, column in zip(choice.names, fields, columns):
             array = column.array()
-            if column.guessed:
-                notify(f"{self.path}: column {name}: {column.guessed} cells are not "
-                       "valid UTF-8 and are decoded as Windows-1252")
             spec = self.note.specs[self.places[name]]
             arrays[name] = (
                 restore(array, spec)
@@ -223,7 +215,7 @@ class Reader(abc.ABC):
                 and not self.note.specs[place]}
 
     def text(self, name: str) -> np.ndarray:
-        column = Gathered(lib.QRES_TEXT, self.row_count, self.note.is_python, Logical())
+        column = Gathered(lib.QRES_TEXT, self.row_count, Logical())
         if self.row_count:
             self.gather(Choice([name], end=self.row_count, as_text=True), [column])
         texts = column.array()

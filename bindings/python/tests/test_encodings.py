@@ -5,11 +5,13 @@ Usage: test_encodings.py TREE QRES. One TAP row a test.
 """
 
 import sys
+from unittest import TestCase
 
 import qres
 from frame_checks import noticed, run_module
 from test_reading import check_columns, plain_and_compressed
 
+raises = TestCase().assertRaisesRegex
 WESTERN = "n;Temp °C;Ort\r\n1;21,5 °C;Küche\r\n2;22,25 °C;Büro\r\n"
 JAPANESE = "n,温度,場所\r\n1,21.5℃,ポンプ室\r\n2,22.25℃,表\r\n"
 
@@ -32,10 +34,24 @@ def test_doubtful_encoding_and_override(directory):
     data = "n,Цех\n1,Насос\n".encode("cp1251")
     for path in plain_and_compressed(directory, data):
         with noticed("specify encoding"):
-            assert qres.open(path).names == ["n", "Öåõ"]
+            table = qres.open(path)
+            assert table.names[0] == "n"
+        assert table["n"].tolist() == [1] and len(table) == 1
+        with raises(qres.DataError, "specify encoding"):
+            table.to_pandas()
         table = qres.open(path, encoding="cp1251")
         assert table.encoding == "CP1251"
         check_columns(table, {"n": [1], "Цех": ["Насос"]})
+
+
+def test_only_invalid_text_is_refused(directory):
+    data = "n,t,Ort\n1,2 °C,Küche\n2,3 °C,温室\n".encode() + b"3,4 \xb0C,B\xfcro\n"
+    for path in plain_and_compressed(directory, data):
+        for source in (path, [path]):
+            table = qres.open(source)
+            assert table["t"].tolist() == [2, 3, 4]
+            with raises(qres.DataError, "column 2 is not valid UTF-8"):
+                table["Ort"]
 
 
 def test_files_in_different_encodings(directory):

@@ -12,6 +12,7 @@ import tempfile
 import warnings
 from pathlib import Path
 from random import Random
+from unittest import TestCase
 
 import qres
 
@@ -66,7 +67,9 @@ def check_appended_key(folder):
     subprocess.run([QRES, "append", "-q", path, "-"], capture_output=True, check=True,
                    input=b'{"batt": 3.3, "air": {"t": 5}, "n": 0.5}\n')
     frame = qres.open(path).to_pandas()
-    assert len(frame) == 301 and list(frame.iloc[-1, :2]) == [0.5, 5]
+    assert len(frame) == 301
+    assert list(frame.loc[300, ["n", "air.t", "batt"]]) == [0.5, 5, 3.3]
+    assert qres.open([path]).to_pandas()["batt"].count() == 1
 
 
 def check_several_files(folder):
@@ -76,12 +79,14 @@ def check_several_files(folder):
     assert list(qres.open(paths).to_pandas()["n"]) == 2 * list(range(300))
 
 
-def check_truncated():
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
-        frame = qres.open(TEXTS["indented"][:-20].encode()).to_pandas()
-    assert len(frame) == 299
-    assert any("truncated" in str(each.message) for each in caught)
+def check_truncated(folder):
+    path = folder / "truncated.json"
+    path.write_text(TEXTS["indented"][:-20])
+    for source in path, [path], compress(path.read_text()):
+        with TestCase().assertRaisesRegex(qres.DataError, "array is truncated"):
+            qres.open(source).to_pandas()
+    with TestCase().assertWarnsRegex(qres.Notice, "partial"):
+        assert len(qres.open(path, partial=True).to_pandas()) == 299
 
 
 if __name__ == "__main__":
@@ -91,4 +96,4 @@ if __name__ == "__main__":
             ("batches of readings", check_batches),
             ("an appended key", check_appended_key, Path(scratch)),
             ("several files", check_several_files, Path(scratch)),
-            ("a truncated array", check_truncated)]))
+            ("a truncated array", check_truncated, Path(scratch))]))

@@ -145,8 +145,9 @@ QRES_MUST_CHECK int qres_json_elements_take(struct qres_json_elements *elements,
 #define QRES_JSON_SEARCH_DEPTH 16 /* levels that may enclose the objects */
 
 struct qres_json_array {
-    uint64_t from; /* offset of the first object */
-    uint64_t end;  /* after the last one */
+    uint64_t from;      /* offset of the first object */
+    uint64_t end;       /* after the last one */
+    uint64_t last_from; /* offset of the last one */
     uint64_t objects;
     uint64_t other_size; /* of the largest other array of several objects */
     bool is_truncated;

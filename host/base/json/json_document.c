@@ -55,6 +55,7 @@ static void open_container(struct qres_json_document *document,
     if (!is_object || parent->is_object) {
         return;
     }
+    parent->own.last_from = document->size;
     if (parent->own.objects++ == 0) {
         parent->own.from = document->size;
     } else if (document->depth == 1 && parent->own.objects == 2) {
@@ -113,6 +114,17 @@ void qres_json_document_put(struct qres_json_document *document,
         document->foreign_from != 0 && end - document->foreign_from > end / 8;
 }
 
+/*
+ * Whether an open array ends as a logger leaves it: after an object, or within
+ * the one object of its last line.
+ */
+static bool is_being_logged(const struct qres_json_document *document,
+                            const struct qres_json_array *array) {
+    return array->end > array->last_from ||
+           (array->end != 0 && array->end < document->line_from &&
+            document->line_from <= array->last_from);
+}
+
 bool qres_json_document_end(struct qres_json_document *document,
                             struct qres_json_array *array) {
     struct qres_json_level *top = &document->levels[0];
@@ -123,14 +135,21 @@ bool qres_json_document_end(struct qres_json_document *document,
     if (document->depth >= LEVEL_COUNT) {
         document->depth = LEVEL_COUNT - 1;
     }
-    for (; document->depth != 0; close_container(document, document->size)) {
-        struct qres_json_array *own = &document->levels[document->depth].own;
+    for (; document->depth != 0; document->depth--) {
+        struct qres_json_level *level = &document->levels[document->depth];
+        struct qres_json_array *own = &level->own;
 
-        own->end = own->objects != 0 ? document->size : 0;
-        own->is_truncated = true;
+        own->is_truncated = !is_being_logged(document, own);
+        if (own->is_truncated) {
+            own->end = own->objects != 0 ? document->size : 0;
+        }
+        keep_larger(&level[-1].inner, choose_array(level));
         top->own.is_truncated = true;
     }
     *array = top->own.objects > 1 ? top->own : top->inner;
+    if (array->objects == 0 && document->size <= SMALL_DOCUMENT_SIZE) {
+        *array = top->own; /* a single object is one row */
+    }
     return array->objects != 0 && (size_of(array) >= document->size / 4 ||
                                    document->size <= SMALL_DOCUMENT_SIZE);
 }

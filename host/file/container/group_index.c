@@ -30,6 +30,7 @@ static int walk_heads(struct group_index *index, const struct input *in,
            chunk_head_read(in, index->end, &head, fault)) {
         struct group_place place = {0};
 
+        index->is_appended |= index->is_complete;
         index->is_complete = head.type == QRES_CHUNK_END;
         if (head.type == QRES_CHUNK_SCHEMA) {
             index->schema_offset = index->end;

@@ -38,6 +38,7 @@ struct group_index {
     uint64_t fields_offset; /* of the last META of fields_note.c; 0: none */
     uint64_t types_offset;  /* of the last META of column_types.c; 0: none */
     bool is_complete;       /* the last chunk is END */
+    bool is_appended;       /* a chunk follows an END */
     bool is_damaged;        /* chunks follow behind `end`, up to an END */
 };
 

@@ -102,6 +102,18 @@ static void survey_head(struct encoding_survey *survey, const struct input *in,
         encoding_survey_add(
             survey, (struct qres_cell){dialect.head.data, dialect.head.size});
     }
+    /* One stray byte outside the header row says nothing about the table. */
+    if (survey->not_western == 1) {
+        size_t at = dialect.header_from;
+        struct encoding_survey names = {0};
+
+        if (dialect.header) {
+            encoding_survey_add(
+                &names,
+                qres_text_next_line(qres_buffer_view(&dialect.head), &at));
+        }
+        survey->not_western = names.not_western;
+    }
     qres_dialect_free(&dialect);
 }
 
@@ -291,9 +303,10 @@ int table_encoding_schema(struct table_encoding *encoding,
         result = open_encoding(encoding, reader, &source, fault);
     }
     if (result == QRES_OK && !reader->has_utf8_names) {
-        result =
-            column_names_to_utf8(&encoding->converter, reader->columns,
-                                 reader->schema.column_count, &reader->names);
+        encoding->suspects.count = 0;
+        result = column_names_to_utf8(&encoding->converter, reader->columns,
+                                      reader->schema.column_count,
+                                      &reader->names, &encoding->suspects);
         reader->has_utf8_names = true;
         reader->has_schema = result == QRES_OK;
     }
@@ -358,5 +371,6 @@ void table_encoding_string(struct table_encoding *encoding, char *text,
 void table_encoding_close(struct table_encoding *encoding) {
     text_converter_close(&encoding->converter);
     qres_buffer_free(&encoding->rest);
+    ARRAY_FREE(&encoding->suspects);
     memset(encoding, 0, sizeof *encoding);
 }

@@ -26,9 +26,10 @@ struct table_encoding {
     struct text_converter converter; /* has the encoding, as far as known */
     struct encoding_survey survey;
     enum encoding_search search;
-    bool has_head_evidence;  /* the preamble is not ASCII */
-    const struct input *in;  /* NULL: not opened */
-    struct qres_buffer rest; /* of a stream: an incomplete field */
+    bool has_head_evidence;    /* the preamble is not ASCII */
+    struct u32_array suspects; /* columns whose names may be wrong */
+    const struct input *in;    /* NULL: not opened */
+    struct qres_buffer rest;   /* of a stream: an incomplete field */
 };
 
 /*

@@ -230,7 +230,6 @@ static int advance_scan(struct qres_scan *scan) {
     if (found->counts.text_cells != 0 && scan->unconverted_path == NULL) {
         scan->unconverted_path = scan->path;
     }
-    files_warn_of_encoding(&dataset->reporter, found->encoding_warning);
     scan->columns = &found->columns;
     scan->batch.cells = found->columns.cells;
     scan->batch.row_count = found->counts.rows;

@@ -48,7 +48,7 @@ static int assemble_line(void *context, uint32_t row, uint32_t column,
                                        assembler->members);
 
         is_malformed = result == QRES_E_RANGE;
-        RETURN_IF_ERROR(is_malformed ? QRES_OK : result);
+        RETURN_IF_ERROR(result == QRES_E_MEMORY ? result : QRES_OK);
     }
     return assembler->take(assembler->context, row,
                            (struct qres_cell){line->data, line->size},

@@ -125,8 +125,8 @@ static int append_to_stage(struct merge_stage *stage, struct merge_job *merge,
     RETURN_IF_ERROR(append_job_open(&step->job, &stage->table,
                                     &merge->first->prior.prior, fault));
     RETURN_IF_ERROR(append_job_pack(&step->job, &next, 0, 0, &counts, fault));
-    if (step->job.head.json.notice[0] != '\0') {
-        return QRES_E_DATA; /* new keys */
+    if (step->job.head.json.new_key_count != 0) {
+        return QRES_E_DATA;
     }
     if (counts.rows > step->file->info.row_count) {
         return QRES_E_DATA; /* its header row was not recognised */

@@ -220,6 +220,10 @@ static int read_input_batches(struct typed_merge *typed, typed_merge_step *step,
         }
         RETURN_IF_ERROR(step(typed));
     }
+    RETURN_IF_ERROR(printer_check_text(&typed->values->printer, true));
+    if (typed->values->printer.loss[0] != '\0') {
+        return fault_set(fault, QRES_E_DATA, "%s", typed->values->printer.loss);
+    }
     malformed = typed->values->batch.left_out;
     return malformed == 0
                ? QRES_OK

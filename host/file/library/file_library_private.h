@@ -38,6 +38,25 @@ const char *files_preamble_unit(const struct files_preamble *preamble,
                                 uint32_t column);
 void files_preamble_free(struct files_preamble *preamble);
 
+/* ==== Appended JSON keys (files_json.c) =================================== */
+
+/* Whether a file that was compressed from JSON has keys without a column. */
+bool files_json_lacks_columns(const struct qres_file *file);
+
+struct json_notes {
+    struct pack_kept kept;
+    char types[QRES_TABLE_COLUMNS_MAX + 1];
+    double bounds[QRES_TABLE_COLUMNS_MAX + 1];
+};
+
+/*
+ * Gives the timestamp columns, types and error bounds of such a file to the job
+ * that converts its text. The caller frees *notes after the job.
+ */
+int files_json_keep_notes(struct json_notes **notes,
+                          const struct qres_file *file, struct pack_job *job,
+                          struct fault *fault);
+
 /* ==== Open files ========================================================== */
 
 /* files_details.c */
@@ -45,6 +64,9 @@ void files_details_free(struct files_details *own);
 /* NULL until qres_file_details has run. */
 const struct files_preamble *
 files_details_preamble(const struct qres_file *file);
+
+/* files_statistics.c: whether the page directory rules out malformed rows. */
+bool files_group_is_well_formed(const struct indexed_group *group);
 
 /* files_fields.c: fills in file->info from file->printer. */
 int files_fields(struct qres_file *file, struct fault *fault);

@@ -188,9 +188,6 @@ static void tell(const struct making *making, struct qres_compressed *made) {
     if (uncut != NULL) {
         files_notice(making->from, uncut);
     }
-    if (making->job.head.json.notice[0] != '\0') {
-        files_notice(making->from, making->job.head.json.notice);
-    }
     if (made != NULL) {
         *made = (struct qres_compressed){
             making->counts.rows,   making->counts.columns,

@@ -542,7 +542,6 @@ static void read_details(const struct qres_file *file,
     struct walk walk = {.own = own, .known = &own->known};
     struct fault *fault = &own->fault;
     static const struct source_format unknown;
-    char warning[ENCODING_WARNING_SIZE];
     int result = files_input(file, false, &walk.in, fault);
 
     (void)describe_source(&unknown, walk.known);
@@ -575,11 +574,7 @@ static void read_details(const struct qres_file *file,
         (void)describe(&walk, fault);
     }
     own->encoding = walk.encoding.converter.encoding;
-    if (text_converter_warning(&walk.encoding.converter, warning) ||
-        encoding_survey_warning(&walk.encoding.survey, &own->encoding,
-                                warning)) {
-        files_warn_of_encoding(file, warning);
-    }
+    files_check_encoding(file, &walk.encoding);
     table_encoding_close(&walk.encoding);
     table_restorer_close(&walk.table);
     file_reader_close(&walk.reader);

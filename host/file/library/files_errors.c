@@ -182,6 +182,11 @@ int files_skip_damage(const struct qres_file *file, struct fault *fault) {
 }
 
 int files_check_end(const struct qres_file *file, struct fault *fault) {
+    const char *loss = qres_json_loss(&file->printer.spelled.how);
+
+    if (loss != NULL) {
+        RETURN_IF_ERROR(files_incomplete(file, fault, QRES_E_DATA, loss));
+    }
     if (!file->printer.index.is_complete) {
         (void)fault_at(fault, QRES_E_END, file->printer.index.end,
                        "truncated file: no further complete chunk");

@@ -111,7 +111,6 @@ static int print_export(struct export *export, struct print_job *job,
     const struct qres_options *options = &export->file->options;
     /* What columns mean, and which say the time, follows from all rows. */
     bool whole = format != &csv_format || job->from != NULL || job->to != NULL;
-    char warning[ENCODING_WARNING_SIZE] = "";
     int result = files_input(export->file, whole, &export->in, &export->fault);
 
     job->unconverted = &export->unconverted;
@@ -122,13 +121,7 @@ static int print_export(struct export *export, struct print_job *job,
     job->skip_damage = files_skip_damage;
     job->progress.call = options->progress;
     job->progress.context = options->context;
-    job->encoding_warning = warning;
-    if (result == QRES_OK) {
-        result = print_rows(job, counts, &export->fault);
-    }
-    job->encoding_warning = NULL;
-    files_warn_of_encoding(export->file, warning);
-    return result;
+    return result == QRES_OK ? print_rows(job, counts, &export->fault) : result;
 }
 
 static int pass_rows(struct qres_rows *rows, struct format_writer *writer,
@@ -168,6 +161,19 @@ static int pass_batches(void *context, struct format_writer *writer,
     return result;
 }
 
+/* An array of one type of number has none. */
+static bool has_names(const struct qres_rows *rows,
+                      const struct format_entry *format) {
+    bool has = format != format_of_form(QRES_NPY);
+
+    for (uint32_t i = 0; i < rows->columns.count; i++) {
+        uint64_t kind = rows->fields[i].kind;
+
+        has |= batch_is_time(kind) || kind != rows->fields[0].kind;
+    }
+    return has;
+}
+
 static int write_batches(struct export *export,
                          const struct format_entry *format,
                          struct qres_counts *counts) {
@@ -181,6 +187,11 @@ static int write_batches(struct export *export,
     RETURN_IF_ERROR(files_rows_open(export->file, &export->selection, true,
                                     &export->rows, &export->fault));
     rows = export->rows;
+    if (printer_check_text(&rows->printer, has_names(rows, format)) !=
+        QRES_OK) {
+        export->fault = rows->fault;
+        return export->fault.result;
+    }
     RETURN_IF_ERROR(field_names_make(&rows->printer, rows->fields));
     writer.fields = rows->fields;
     writer.types = rows->types;

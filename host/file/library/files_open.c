@@ -241,6 +241,7 @@ static int convert(struct qres_file *file, struct input *in,
                  .no_check = true}};
     struct qres_threads *threads = NULL;
     struct pack_counts counts = {0};
+    struct json_notes *notes = NULL;
     char doubt[PREAMBLE_DOUBT_SIZE];
     int result = compress_job_open(&job, &choice, fault);
 
@@ -250,8 +251,10 @@ static int convert(struct qres_file *file, struct input *in,
         job.pack.crew = qres_threads_crew(threads);
         job.pack.time = file->time; /* an array ignores it */
     }
-    if (result == QRES_OK && job.head.json.notice[0] != '\0') {
-        files_notice(file, job.head.json.notice);
+    if (result == QRES_OK && !file->is_foreign &&
+        !files_hints_place_rows(&file->hints) &&
+        job.head.dialect.json_depth != 0) {
+        result = files_json_keep_notes(&notes, file, &job.pack, fault);
     }
     if (result == QRES_OK && in->can_seek &&
         in->size <= file->options.memory_max / 4) {
@@ -277,6 +280,7 @@ static int convert(struct qres_file *file, struct input *in,
         files_notice(file, doubt);
     }
     compress_job_close(&job);
+    free(notes);
     return result;
 }
 
@@ -340,8 +344,10 @@ static int check_head(struct qres_file *file, bool *is_misplaced,
     int result = printer_open(&printer, &job, &counts, fault);
     bool is_table = printer.source.kind == SOURCE_CSV;
 
-    *is_misplaced = NATIVE_ONLY(result == QRES_OK && is_table &&
-                                has_misplaced_rows(&printer));
+    *is_misplaced =
+        NATIVE_ONLY(result == QRES_OK && is_table &&
+                    (printer.is_json ? files_json_lacks_columns(file)
+                                     : has_misplaced_rows(&printer)));
     if (NATIVE_ONLY(result == QRES_OK && !*is_misplaced &&
                     file->hints.column_types != NULL)) {
         job.column_types = file->hints.column_types;
@@ -362,8 +368,9 @@ static int check_head(struct qres_file *file, bool *is_misplaced,
 }
 
 /*
- * A dataset describes its files at once, which reveals any damage. Only options
- * and TOA5 headers then require check_head, which costs as much again.
+ * A dataset describes its files at once, which reveals any damage. Only
+ * options, TOA5 headers and new keys then require check_head, which costs as
+ * much again.
  */
 static bool needs_head_check(struct qres_file *file) {
     struct source_format source = {0};
@@ -373,6 +380,7 @@ static bool needs_head_check(struct qres_file *file) {
         file_reader_start(&reader, &file->qres, NULL, 0, &source, &ignored) !=
             QRES_OK ||
         file->hints.column_types != NULL || file->time.columns != NULL ||
+        (source_is_json(&source) && files_json_lacks_columns(file)) ||
         (source.kind == SOURCE_CSV &&
          (reader.dialect.head.size == 0 ||
           qres_line_is_toa5((struct qres_cell){reader.dialect.head.data,
@@ -501,7 +509,7 @@ int files_know(const struct qres_file *file, struct fault *fault) {
         (void)look(self, &self->fault);
     }
     platform_mutex_unlock(&self->lock);
-    files_check_encoding(file, &self->printer.encoding.converter);
+    files_check_encoding(file, &self->printer.encoding);
     if (self->fault.result != QRES_OK) {
         *fault = self->fault;
     }

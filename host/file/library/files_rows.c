@@ -136,7 +136,6 @@ int files_rows_next(struct qres_rows *rows) {
             }
         }
     }
-    files_check_encoding(rows->file, &rows->printer.encoding.converter);
     /* Whoever wants all rows at once must not take some for all. */
     return result != QRES_OK &&
                    (rows->count == 0 || rows->batch_rows == UINT64_MAX ||
@@ -311,6 +310,9 @@ int files_rows_open(const struct qres_file *file,
     result = open_row_printer(made, given, NULL, 0);
     made->job.refuse = files_refusal(file);
     made->job.progress = (struct progress){options->progress, options->context};
+    if (result == QRES_OK) {
+        result = printer_check_text(&made->printer, false);
+    }
     if (result == QRES_OK && NATIVE_ONLY(!is_export) &&
         (given->filter_count != 0 || options->threads != 0)) {
         result = files_scan_open(made, given);
@@ -349,6 +351,11 @@ int qres_file_read(const struct qres_file *file,
 
     files_enter(&locale);
     result = files_rows_open(file, selection, false, &made, &fault);
+    if (result == QRES_OK &&
+        printer_check_text(&made->printer, true) != QRES_OK) {
+        fault = made->fault;
+        result = fault.result;
+    }
     if (NATIVE_ONLY(result == QRES_OK && file->options.notice != NULL &&
                     (made->start != NULL || made->stop != NULL) &&
                     files_warn_of_row_times(file, warning))) {

@@ -114,7 +114,6 @@ int files_scan_next(struct qres_rows *rows) {
         return result;
     }
     printer->next_place = rows->scan->first_place + (size_t)scan->next;
-    files_warn_of_encoding(rows->file, batch->encoding_warning);
     return batch->counts.rows != 0 ? adopt_scan_batch(rows, batch) : QRES_OK;
 }
 

@@ -198,7 +198,7 @@ find_index_record(const struct printer *printer,
 }
 
 /* One byte of that part only says that the last row has no line ending. */
-static bool lacks_malformed_rows(const struct indexed_group *group) {
+bool files_group_is_well_formed(const struct indexed_group *group) {
     return group != NULL && group->extents != NULL &&
            (!may_have_part(group, 0) ||
             page_directory_part(group, 0)->size == 1);
@@ -216,7 +216,7 @@ bool files_are_well_formed(const struct qres_file *file) {
             const struct qres_index_group *group =
                 &index->places.items[i].group;
 
-            are = lacks_malformed_rows(
+            are = files_group_is_well_formed(
                 page_directory_find(directory, group->offset, group->size));
         }
     }
@@ -231,7 +231,7 @@ bool files_rows_are_well_formed(const struct qres_rows *rows,
 
     return rows->printer.source.kind != SOURCE_CSV
                ? place != NULL
-               : lacks_malformed_rows(group);
+               : files_group_is_well_formed(group);
 }
 
 int files_rows_statistics(struct qres_rows *rows, uint32_t index,

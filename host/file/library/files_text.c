@@ -6,7 +6,6 @@
 #include "files_rows.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "native_only.h"
 #include "open_file.h"
@@ -47,36 +46,22 @@ char files_text_decimal_mark(const struct qres_file *file, uint32_t field) {
     return meaning != NULL && meaning->comma ? ',' : '.';
 }
 
-/* ---- warnings about the character encoding ------------------------------ */
-
-/* Callers of the library know the option without its dashes. */
-static void notify(const struct qres_file *file, const char *warning) {
-    const char *option = strstr(warning, "--encoding");
-    int size = option != NULL ? (int)(option - warning) : ENCODING_WARNING_SIZE;
-    char text[ENCODING_WARNING_SIZE];
-
-    (void)snprintf(text, sizeof text, "%.*s%s", size, warning,
-                   option != NULL ? option + 2 : "");
-    files_notice(file, text);
-}
-
-void files_warn_of_encoding(const struct qres_file *file, const char *text) {
-    struct qres_file *self = file->self;
-
-    /* The first warning stays, so that it can be read without the lock. */
-    if (text[0] != '\0' && !atomic_exchange(&self->claims_warning, true)) {
-        memcpy(self->encoding_warning, text, strlen(text) + 1);
-        atomic_store(&self->has_warning, true);
-        notify(file, text);
-    }
-}
+/* ---- names in an unknown encoding --------------------------------------- */
 
 void files_check_encoding(const struct qres_file *file,
-                          const struct text_converter *converter) {
-    char text[ENCODING_WARNING_SIZE];
+                          const struct table_encoding *encoding) {
+    struct qres_file *self = file->self;
+    char problem[ENCODING_PROBLEM_SIZE];
 
-    if (NATIVE_ONLY(text_converter_warning(converter, text))) {
-        files_warn_of_encoding(file, text);
+    /* The first warning stays, so that it can be read without the lock. */
+    if (NATIVE_ONLY(encoding->suspects.count != 0) &&
+        !atomic_exchange(&self->claims_warning, true)) {
+        text_converter_problem(&encoding->converter, problem);
+        (void)snprintf(self->encoding_warning, sizeof self->encoding_warning,
+                       "the name of column %u %s",
+                       (unsigned)encoding->suspects.items[0], problem);
+        atomic_store(&self->has_warning, true);
+        files_notice_options(file, file->encoding_warning);
     }
 }
 

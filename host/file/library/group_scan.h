@@ -90,7 +90,6 @@ struct scan_batch {
     struct batch_columns columns; /* valid if counts.rows is not 0 */
     struct qres_counts counts;
     struct unconverted unconverted;
-    char encoding_warning[ENCODING_WARNING_SIZE];
     struct fault fault;
 };
 

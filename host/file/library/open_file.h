@@ -98,7 +98,7 @@ struct qres_file {
     atomic_bool has_checked_times; /* see files_warn_of_row_times */
     atomic_bool claims_warning;    /* a thread writes encoding_warning */
     atomic_bool has_warning;       /* and has finished */
-    char encoding_warning[ENCODING_WARNING_SIZE];
+    char encoding_warning[ENCODING_PROBLEM_SIZE + 64];
     char *name;         /* as errors say it */
     const char *blamed; /* the same of its prior's file; or NULL */
 };
@@ -158,10 +158,9 @@ void files_say_omitted(const struct qres_file *file,
 int files_skip_damage(const struct qres_file *file, struct fault *fault);
 /* The same for the end of a file, after files_know, without reading rows. */
 int files_check_end(const struct qres_file *file, struct fault *fault);
-/* files_text.c: notifies once per file, unless the text is empty. */
-void files_warn_of_encoding(const struct qres_file *file, const char *text);
+/* files_text.c: notifies once per file of names that reading would refuse. */
 void files_check_encoding(const struct qres_file *file,
-                          const struct text_converter *converter);
+                          const struct table_encoding *encoding);
 /* Warns of doubtful times. */
 struct pack_counts;
 void files_say_time_warning(const struct qres_file *file,

@@ -307,6 +307,10 @@ static int decode_scan_columns(struct scan_cursor *cursor, bool is_tested,
         return result;
     }
     decoder->rows->job.refuse = files_refusal(cursor->file);
+    if (printer_check_text(&decoder->rows->printer, true) != QRES_OK) {
+        batch->fault = decoder->rows->fault;
+        return batch->fault.result;
+    }
     exchange_columns(plan, decoder, batch);
     result = files_rows_decode(decoder->rows, group, &batch->fault);
     exchange_columns(plan, decoder, batch);
@@ -318,10 +322,6 @@ static int decode_scan_columns(struct scan_cursor *cursor, bool is_tested,
     batch->counts = decoder->rows->counts;
     batch->counts.rows = decoder->rows->count;
     batch->counts.text_cells += text_cells;
-    if (batch->encoding_warning[0] == '\0') {
-        (void)text_converter_warning(&decoder->rows->printer.encoding.converter,
-                                     batch->encoding_warning);
-    }
     return result;
 }
 
@@ -427,7 +427,6 @@ void scan_cursor_read(struct scan_cursor *cursor,
 
     memset(&batch->counts, 0, sizeof batch->counts);
     memset(&batch->fault, 0, sizeof batch->fault);
-    batch->encoding_warning[0] = '\0';
     unconverted_free(&batch->unconverted);
     result = scan_cursor_may_match(cursor, group, &may_match, &batch->fault);
     if (result == QRES_OK && may_match) {

@@ -29,8 +29,61 @@ const uint8_t *printer_mask(const struct printer *printer) {
                                                                  : NULL;
 }
 
+static int refuse_text(struct printer *printer, const char *subject,
+                       const char *problem) {
+    const struct print_job *job = printer->job;
+
+    (void)snprintf(printer->loss, sizeof printer->loss, "%s%s", subject,
+                   problem);
+    return job->refuse != NULL ? job->refuse(job->file, printer->fault,
+                                             QRES_E_DATA, printer->loss)
+                               : QRES_OK;
+}
+
+static int refuse_encoding(struct printer *printer, const char *part,
+                           uint32_t column) {
+    char problem[ENCODING_PROBLEM_SIZE];
+    char subject[40];
+
+    text_converter_problem(&printer->encoding.converter, problem);
+    (void)snprintf(subject, sizeof subject,
+                   column != UINT32_MAX ? "%s of column %u " : "%s ", part,
+                   (unsigned)column);
+    return refuse_text(printer, subject, problem);
+}
+
+int printer_check_text(struct printer *printer, bool returns_names) {
+    const struct u32_array *suspects = &printer->encoding.suspects;
+    const char *loss = qres_json_loss(&printer->spelled.how);
+
+    for (size_t i = 0; returns_names && i < suspects->count; i++) {
+        for (uint32_t k = 0; k < printer->chosen_count; k++) {
+            if (printer->chosen[k] == suspects->items[i]) {
+                return refuse_encoding(printer, "the name", printer->chosen[k]);
+            }
+        }
+    }
+    /* Verbatim rows are printed with all the text around them. */
+    return loss != NULL && !printer->is_verbatim
+               ? refuse_text(printer, "", loss)
+               : QRES_OK;
+}
+
+/* The encoding affects neither numbers nor timestamps. */
+static int check_cell(struct printer *printer, uint32_t column) {
+    const struct qres_meaning *meaning =
+        file_meanings_of(&printer->meanings, column);
+    bool is_suspect = printer->encoding.converter.is_suspect;
+
+    printer->encoding.converter.is_suspect = false;
+    return is_suspect && (meaning == NULL || meaning->kind <= QRES_MEANING_TEXT)
+               ? refuse_encoding(printer, "the text", column)
+               : QRES_OK;
+}
+
 /* Appends the cell to `texts` as readers see it. */
-static inline int keep_cell_text(struct printer *printer, struct qres_cell cell,
+static inline int keep_cell_text(struct printer *printer, uint32_t column,
+                                 struct qres_cell cell,
                                  struct qres_buffer *texts,
                                  struct qres_span *span) {
     size_t from = texts->size;
@@ -43,13 +96,15 @@ static inline int keep_cell_text(struct printer *printer, struct qres_cell cell,
     if (printer->spelled.how.swaps && span->size != 0) {
         qres_rewrite_swap(texts->data + from, span->size);
     }
-    return QRES_OK;
+    return printer->encoding.converter.is_suspect ? check_cell(printer, column)
+                                                  : QRES_OK;
 }
 
 int printer_set_cell(struct printer *printer, uint32_t index,
                      struct qres_cell cell) {
     printer->texts.size = 0;
-    return keep_cell_text(printer, cell, &printer->texts, &printer->row[index]);
+    return keep_cell_text(printer, printer->chosen[index], cell,
+                          &printer->texts, &printer->row[index]);
 }
 
 int printer_refuse_row(const struct printer *printer, uint32_t row,
@@ -81,17 +136,28 @@ static int omit_malformed_row(struct printer *printer, uint32_t row,
     int size = (int)utf8_prefix_size(text.text, text.size, QUOTED_LINE_MAX);
 
     printer->counts->odd_rows++;
+    if (printer->is_json) {
+        return printer_refuse_row(
+            printer, row,
+            "is malformed: expected one JSON object of up to 1 MB, with no "
+            "repeated or unknown key; correct it");
+    }
     if (printer->source.rewrite != NULL) { /* not stored as in the original */
-        return printer_refuse_row(printer, row, "is malformed, and does not match the "
+        return printer_refuse_row(printer, row,
+                                  "is malformed, and does not match the "
                                   "table's columns; correct it");
     }
-    return cells == dialect->columns ? printer_refuse_row(printer, row,
-        "is malformed, with an open quote or over 1 MiB: '%.*s'; correct it", size, text.text) :
-    printer_refuse_row(
-        printer, row,
-        "is malformed, with %zu cell%s instead of %u: '%.*s'; correct it",
-        cells, cells == 1 ? "" : "s", (unsigned)dialect->columns, size,
-        text.text);
+    return cells == dialect->columns
+               ? printer_refuse_row(printer, row,
+                                    "is malformed, with an open quote or over "
+                                    "1 MiB: '%.*s'; correct it",
+                                    size, text.text)
+               : printer_refuse_row(printer, row,
+                                    "is malformed, with %zu cell%s instead of "
+                                    "%u: '%.*s'; correct it",
+                                    cells, cells == 1 ? "" : "s",
+                                    (unsigned)dialect->columns, size,
+                                    text.text);
 }
 
 static int take_cell(void *context, uint32_t row, uint32_t column,
@@ -106,7 +172,7 @@ static int take_cell(void *context, uint32_t row, uint32_t column,
                    ? QRES_OK
                    : omit_malformed_row(printer, row, cell);
     }
-    RETURN_IF_ERROR(keep_cell_text(printer, cell, &printer->texts,
+    RETURN_IF_ERROR(keep_cell_text(printer, column, cell, &printer->texts,
                                    &printer->row[printer->positions[column]]));
     if (column != printer->last_chosen) {
         return QRES_OK;
@@ -128,7 +194,7 @@ static int keep_split_cell(struct printer *printer, uint32_t row,
         RETURN_IF_ERROR(ARRAY_EXTEND(&split->cells, printer->chosen_count));
     }
     spans = split->cells.items + split->cells.count - printer->chosen_count;
-    return keep_cell_text(printer, cell, &split->texts,
+    return keep_cell_text(printer, column, cell, &split->texts,
                           &spans[printer->positions[column]]);
 }
 
@@ -189,8 +255,9 @@ struct qres_cell printer_unquote(struct printer *printer, uint32_t index) {
 static int write_text(void *context, const uint8_t *text, size_t size) {
     struct printer *printer = context;
 
-    return rewritten_write(&printer->spelled, printer->job->out, text, size,
-                           printer->fault);
+    RETURN_IF_ERROR(rewritten_write(&printer->spelled, printer->job->out, text,
+                                    size, printer->fault));
+    return check_cell(printer, UINT32_MAX);
 }
 
 int printer_rows(struct printer *printer, int (*take)(void *context),

@@ -80,8 +80,6 @@ struct print_job {
      * found out about meanings and times need not be found again. Or NULL.
      */
     const struct printer *known;
-    /* With a format: gets the warning about the encoding, or "". Or NULL. */
-    char *encoding_warning; /* [ENCODING_WARNING_SIZE] */
 };
 
 /* The structs must outlive the printer. Close it also after an error. */
@@ -103,6 +101,12 @@ int printer_next(struct printer *printer, bool *more, struct fault *fault);
  * `skips_odd_rows` on success.
  */
 int printer_skip_odd_rows(struct printer *printer);
+/*
+ * Calls job->refuse, if there is one, if the table lacks objects of its JSON
+ * text, or if a chosen name may be in another encoding. Reading does the same
+ * for each cell of text.
+ */
+int printer_check_text(struct printer *printer, bool returns_names);
 /* Calls job->refuse, if there is one, with a problem of a row of that group. */
 int printer_refuse_row(const struct printer *printer, uint32_t row,
                        const char *format, ...) PRINTF_LIKE(3, 4);
@@ -167,7 +171,8 @@ struct printer {
     bool is_whole;        /* all columns in their order */
     bool is_verbatim;     /* whole rows are printed as in the original */
     bool is_json;         /* cells are values of JSON */
-    bool is_converted;    /* JSON or aligned text becomes CSV */
+    char loss[170]; /* the last cause of printer_check_text or a cell; or "" */
+    bool is_converted; /* JSON or aligned text becomes CSV */
 
     uint64_t first_row;
     uint64_t end_row;

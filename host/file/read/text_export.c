@@ -192,6 +192,8 @@ static int write_original_header(struct printer *printer) {
     result = rewritten_write(&printer->spelled, printer->job->out, head->data,
                              head->size, printer->fault);
     printer->spelled.is_open = is_rewritten;
+    /* Of the preamble, only the names have to be right. */
+    printer->encoding.converter.is_suspect = false;
     return result;
 }
 
@@ -230,6 +232,8 @@ int text_export_open(struct text_export *export, struct printer *printer,
     struct typed_export *table = &export->table;
 
     QRES_ASSERT(job->format == &csv_format || job->unconverted != NULL);
+    RETURN_IF_ERROR(
+        printer_check_text(printer, has_header || job->format != &csv_format));
     export->printer = printer;
     table->writer = (struct format_writer){
         .format = job->format, .out = job->out, .fault = printer->fault};
@@ -290,10 +294,6 @@ int print_rows(const struct print_job *job, struct qres_counts *counts,
 
     if (result == QRES_OK) {
         result = export_text_groups(&export, &printer);
-    }
-    if (NATIVE_ONLY(job->encoding_warning != NULL)) {
-        (void)text_converter_warning(&printer.encoding.converter,
-                                     job->encoding_warning);
     }
     typed_export_close(&export.table);
     printer_close(&printer);

@@ -109,13 +109,10 @@ int json_columns_find(struct json_columns *columns, struct pack_job *job,
                       struct fault *fault);
 /*
  * The same for an append: prepares the file's `rewrite` for the new text, and
- * reports keys that it lacks. QRES_E_DATA if the text cannot continue the file.
+ * counts keys that it lacks. QRES_E_DATA if the text cannot continue the file.
  */
 int json_columns_follow(struct json_columns *columns, struct pack_job *job,
                         struct qres_rewrite *rewrite, struct fault *fault);
-/* Sets the notice if only leading comments keep `start` from being an array. */
-void json_columns_check_comments(struct json_columns *columns,
-                                 struct qres_cell start);
 void json_columns_close(struct json_columns *columns);
 
 /* ==== Table head (table_head.c) =========================================== */

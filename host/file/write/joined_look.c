@@ -123,8 +123,7 @@ static int survey_json(struct joined *joined, struct joined_part *part,
     *survey = columns.survey;
     if (result == QRES_OK && (survey->exceeds_limit || survey->drops_objects)) {
         return fault_set(fault, QRES_E_DATA, "%s; compress it without --join",
-                         survey->exceeds_limit ? survey->refusal
-                                               : survey->warning);
+                         qres_json_loss(&part->rewrite));
     }
     return result;
 }

@@ -5,15 +5,11 @@
  */
 #include "file_write_private.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base_json.h"
 #include "fault.h"
 #include "packer.h"
-#include "text_csv.h"
-
-#define KEY_SHOWN_MAX 60
 
 static int read_json(void *context, uint64_t offset, uint8_t *out, size_t size,
                      size_t *got) {
@@ -70,114 +66,19 @@ static int spool_pipe(struct json_columns *columns, struct pack_job *job,
     return QRES_OK;
 }
 
-static int survey_job(struct json_columns *columns, struct pack_job *job,
-                      struct qres_rewrite *rewrite, bool *found,
-                      struct fault *fault) {
-    int result = job->in->can_seek || job->before_size < PACK_DETECT_SIZE
-                     ? QRES_OK
-                     : spool_pipe(columns, job, fault);
-
-    columns->survey.start = (struct qres_cell){job->before, job->before_size};
-    return result == QRES_OK
-               ? json_columns_survey(columns, job->in,
-                                     job->in->offset - job->before_size,
-                                     rewrite, found, fault)
-               : result;
-}
-
 int json_columns_find(struct json_columns *columns, struct pack_job *job,
                       struct qres_rewrite *rewrite, bool *found,
                       struct fault *fault) {
-    struct qres_json_survey *survey = &columns->survey;
-    int result = survey_job(columns, job, rewrite, found, fault);
-
-    if (survey->refusal != NULL) {
-        (void)snprintf(columns->notice, sizeof columns->notice,
-                       "%s; it is stored as plain text", survey->refusal);
-    } else if (survey->warning != NULL) {
-        (void)snprintf(columns->notice, sizeof columns->notice,
-                       "%s; `qres decompress` restores all of the text",
-                       survey->warning);
+    if (!job->in->can_seek && job->before_size >= PACK_DETECT_SIZE) {
+        RETURN_IF_ERROR(spool_pipe(columns, job, fault));
     }
-    return result;
-}
-
-static struct qres_cell skip_comments(struct qres_cell text) {
-    while (text.size != 0 && (text.text[0] == '\n' || text.text[0] == '\r' ||
-                              qres_line_marker_size(text) != 0)) {
-        text = qres_cell_after(text, qres_lines_skip(text, 1));
-    }
-    return text;
-}
-
-void json_columns_check_comments(struct json_columns *columns,
-                                 struct qres_cell start) {
-    struct qres_cell text = qres_line_unmarked(start);
-    struct qres_cell rest = skip_comments(text);
-    struct qres_json_document document = {0};
-    struct qres_json_array array;
-
-    if (rest.size == text.size || !qres_json_document_begins(rest)) {
-        return;
-    }
-    qres_json_document_put(&document, rest);
-    if (document.foreign_from == 0 &&
-        qres_json_document_end(&document, &array)) {
-        (void)snprintf(columns->notice, sizeof columns->notice,
-                       "the JSON array follows a comment, so it is read as "
-                       "plain text; remove the comment to query its objects");
-    }
+    columns->survey.start = (struct qres_cell){job->before, job->before_size};
+    return json_columns_survey(columns, job->in,
+                               job->in->offset - job->before_size, rewrite,
+                               found, fault);
 }
 
 /* ---- append ---------------------------------------------------------- */
-
-static bool has_key(const struct qres_rewrite *rewrite, struct qres_cell key) {
-    for (uint32_t i = 0; i < rewrite->keys; i++) {
-        if (qres_cell_same(qres_json_key(rewrite, i), key)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A path without the quotes of its keys, and with dots between them. */
-static void show_key(struct qres_cell path, char out[KEY_SHOWN_MAX + 1]) {
-    size_t size = 0;
-
-    for (size_t i = 0; i < path.size && size < KEY_SHOWN_MAX; i++) {
-        if (path.text[i] != '"') {
-            out[size++] = (char)(path.text[i] == '\t' ? '.' : path.text[i]);
-        }
-    }
-    out[size] = '\0';
-}
-
-/* Returns the number of keys that the file has too. */
-static uint32_t report_new_keys(struct json_columns *columns,
-                                const struct qres_rewrite *file,
-                                const struct qres_rewrite *input) {
-    char first[KEY_SHOWN_MAX + 1] = "";
-    char more[24] = "";
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < input->keys; i++) {
-        if (!has_key(file, qres_json_key(input, i)) && count++ == 0) {
-            show_key(qres_json_key(input, i), first);
-        }
-    }
-    if (count > 1) {
-        (void)snprintf(more, sizeof more, " and %u more", (unsigned)count - 1);
-    }
-    if (count != 0) {
-        (void)snprintf(
-            columns->notice, sizeof columns->notice,
-            "the file has no column for the key \"%s\"%s; the values "
-            "are stored, but to query them, decompress the file and "
-            "compress it again",
-            first, more);
-    }
-    return input->keys - count;
-}
 
 static const char *find_obstacle(const struct qres_json_survey *survey,
                                  const struct qres_rewrite *file,
@@ -185,8 +86,8 @@ static const char *find_obstacle(const struct qres_json_survey *survey,
     if (file->is_array && file->envelope.size == file->opening_size) {
         return "the existing file does not hold the end of its JSON array";
     }
-    if (survey->exceeds_limit) {
-        return survey->refusal;
+    if (survey->exceeds_limit || survey->drops_objects) {
+        return qres_json_loss(input);
     }
     if (input->is_array != file->is_array) {
         return file->is_array ? "the existing file is a JSON array, but the "
@@ -194,7 +95,7 @@ static const char *find_obstacle(const struct qres_json_survey *survey,
                               : "the existing file is JSON Lines, but the "
                                 "input is a JSON array";
     }
-    return survey->drops_objects ? survey->warning : NULL;
+    return NULL;
 }
 
 int json_columns_follow(struct json_columns *columns, struct pack_job *job,
@@ -209,9 +110,16 @@ int json_columns_follow(struct json_columns *columns, struct pack_job *job,
     survey->forces_nesting = rewrite->nested;
     survey->prefers_lines = !rewrite->is_array;
     survey->expects_array = rewrite->is_array;
-    result = survey_job(columns, job, &input, &is_found, fault);
+    result = json_columns_find(columns, job, &input, &is_found, fault);
     obstacle = find_obstacle(survey, rewrite, &input);
-    if (obstacle == NULL && report_new_keys(columns, rewrite, &input) == 0) {
+    for (uint32_t i = 0; i < input.keys; i++) {
+        columns->new_key_count +=
+            qres_json_find_key(rewrite, qres_json_key(&input, i)) ==
+            rewrite->keys;
+    }
+    if (rewrite->keys + columns->new_key_count >= QRES_TABLE_COLUMNS_MAX) {
+        obstacle = "the new keys exceed the limit of 4,094 keys";
+    } else if (obstacle == NULL && columns->new_key_count == input.keys) {
         obstacle = "most input lines are not JSON objects with the keys of the "
                    "existing file";
     }

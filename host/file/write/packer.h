@@ -231,12 +231,10 @@ void schema_builder_rebuild(const struct input *in, bool is_required,
  * spec/table.md 8.2, 8.3 and 8.5.
  */
 
-#define JSON_NOTICE_SIZE 256
-
 /* Zeroed before use. */
 struct json_columns {
     struct qres_json_survey survey; /* the caller sets `start` and the wishes */
-    char notice[JSON_NOTICE_SIZE];  /* a warning for the user; or empty */
+    uint32_t new_key_count;         /* of an append */
     /* The temporary copy of a pipe, which has to be read more than once. */
     struct output spool;
     struct input copy;

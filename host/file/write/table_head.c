@@ -187,8 +187,11 @@ static int find_json(struct table_head *head, struct pack_job *job,
     int result =
         json_columns_find(&head->json, job, &head->rewrite, is_found, fault);
 
-    if (result == QRES_OK && head->rewrite.kind == QRES_REWRITE_JSON) {
+    if (head->rewrite.kind == QRES_REWRITE_JSON ||
+        head->rewrite.is_incomplete) {
         job->rewrite = &head->rewrite;
+    }
+    if (result == QRES_OK && head->rewrite.kind == QRES_REWRITE_JSON) {
         qres_dialect_free(&head->dialect);
         return qres_json_dialect(&head->rewrite, &head->dialect);
     }
@@ -217,8 +220,6 @@ static int find_rewrite(struct table_head *head, struct pack_job *job,
     if (result == QRES_OK && !is_chosen(head) &&
         qres_json_needs_survey(&head->rewrite, *text)) {
         result = find_json(head, job, &is_found, fault);
-    } else if (!is_chosen(head)) {
-        json_columns_check_comments(&head->json, *text);
     }
     if (result != QRES_OK || !is_found ||
         head->rewrite.kind == QRES_REWRITE_JSON) {

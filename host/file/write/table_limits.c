@@ -52,10 +52,10 @@ static bool has_too_many_words(const uint8_t *text, size_t size) {
 
 static bool is_one_column(const struct table_head *head,
                           const struct pack_job *job) {
-    /* If JSON was refused, head->json.notice has the reason. */
+    /* If JSON was refused, qres_json_loss has the reason. */
     return job->kind == SOURCE_CSV && job->before != NULL &&
            head->dialect.columns == 1 && head->dialect.separator == 0 &&
-           head->json.survey.refusal == NULL;
+           !head->json.survey.is_refused;
 }
 
 static bool has_long_first_line(const struct pack_job *job) {

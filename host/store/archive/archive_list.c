@@ -156,6 +156,7 @@ int archive_text(const char *path, uint64_t first_row, struct qres_buffer *text,
     int result = qres_open(&file, path, NULL, &error);
 
     if (result == QRES_OK && qres_file_info(file)->row_count > first_row) {
+        file->omits_rows = true; /* line noise must not stop a recorder */
         result =
             qres_file_export(file, &from, QRES_CSV, take_some, text, &error);
     }
@@ -213,6 +214,7 @@ int archive_columns_read(struct archive_columns *columns, const char *path,
 
     head->size = 0;
     if (result == QRES_OK) {
+        file->omits_rows = true;
         result =
             qres_file_export(file, &first, QRES_CSV, take_some, head, &error);
     }

@@ -13,6 +13,7 @@
 #include "appender_copy.h"
 #include "day_files.h"
 #include "directories.h"
+#include "open_file.h"
 #include "file_wal.h"
 
 /* Cells of a group at least, where a file was coded at once: 16 MB of text. */
@@ -97,6 +98,7 @@ static int copy(const char *path, const char *next, const char *level,
         result = qres_appender_open(&made, next, &plan, NULL, &error);
     }
     if (result == QRES_OK) {
+        file->omits_rows = true; /* line noise must not stop a repack */
         appender_share_plan(made, shared);
         result = qres_appender_file(made, file, NULL, &error);
     }

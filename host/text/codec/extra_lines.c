@@ -149,6 +149,21 @@ static bool is_unfinished(const struct qres_dialect *dialect,
     return row.irregular ? is_open : row.cells <= dialect->columns;
 }
 
+/* An unfinished object of an array is in its envelope, or means truncation. */
+static enum qres_extra classify_json(struct qres_cell text, bool is_last) {
+    struct json_scanner scanner = qres_json_scan(text);
+
+    if (qres_line_marker_size(text) != 0 && !qres_cell_has(text, '\x1b')) {
+        return QRES_EXTRA_FOOTER;
+    }
+    if (!qres_cell_has(text, '{') && !qres_cell_has(text, '"')) {
+        return is_prose(text) ? QRES_EXTRA_WORDS : QRES_EXTRA_NONE;
+    }
+    return is_last && json_token_value(&scanner).kind == JSON_TOKEN_END
+               ? QRES_EXTRA_UNFINISHED
+               : QRES_EXTRA_NONE;
+}
+
 /* Without a byte order mark, a line ending, zero bytes and Ctrl-Z. */
 static struct qres_cell trim_extra(struct qres_cell line) {
     line = qres_line_unmarked(line);
@@ -185,10 +200,9 @@ enum qres_extra qres_extra_classify(const struct qres_dialect *dialect,
         return QRES_EXTRA_RULE;
     }
     if (dialect->json_depth != 0) {
-        /* An array that lacks its end is a truncated file. */
-        return is_last && !qres_kind_is_array(dialect->rewrite_kind)
-                   ? QRES_EXTRA_UNFINISHED
-                   : QRES_EXTRA_NONE;
+        return classify_json(qres_cell_trim(text, "\x1b\t\r\n ", ""),
+                             is_last &&
+                                 !qres_kind_is_array(dialect->rewrite_kind));
     }
     if (dialect->columns > 1) {
         /* A merge quotes a line that would otherwise become a row. */

@@ -10,6 +10,7 @@
 #include "base_collections.h"
 #include "base_json.h"
 #include "json_table.h"
+#include "text_csv.h"
 
 int qres_json_line_unescape(struct qres_cell line, struct qres_buffer *out) {
     size_t end = out->size;
@@ -58,6 +59,19 @@ size_t qres_json_to_cell(uint8_t *value, size_t size) {
 
 size_t qres_json_lead_size(struct qres_cell text) {
     return text.size - qres_cell_trim(text, " \t\r\n,", "").size;
+}
+
+/*
+ * Concatenated files leave byte order marks, RFC 7464 has record separators,
+ * and a logger that lost power leaves zeros.
+ */
+struct json_scanner qres_json_scan(struct qres_cell line) {
+    size_t at = line.size - qres_line_unmarked(line).size;
+
+    while (at < line.size && (line.text[at] == 0 || line.text[at] == 0x1e)) {
+        at++;
+    }
+    return (struct json_scanner){line, at, JSON_TRAILING_COMMAS};
 }
 
 /* Whether `name` begins with the quoted name of the leaf's column. */
@@ -115,24 +129,31 @@ static int cut_object(const struct qres_dialect *dialect,
     size_t lead = qres_json_lead_size(object);
     struct name_cursor cursor = {0, 0};
     struct json_leaves leaves;
+    int result = QRES_OK;
 
     object = (struct qres_cell){object.text + lead, object.size - lead};
-    json_leaves_begin(&leaves, (struct json_scanner){.input = object},
-                      dialect->json_depth);
+    json_leaves_begin(&leaves, qres_json_scan(object), dialect->json_depth);
     while (json_leaves_next(&leaves)) {
         struct qres_cell value = leaves.path[leaves.depth].value.span;
         uint32_t column = find_column(dialect, &leaves, &cursor);
         size_t from = (size_t)(value.text - text->data);
+        struct qres_span *span = &spans[column];
 
-        if (column < dialect->columns) {
-            spans[column].from = (uint32_t)from;
-            spans[column].size =
-                (uint32_t)qres_json_to_cell(text->data + from, value.size);
+        if (column == dialect->columns) {
+            result = QRES_E_FOUND;
+            continue;
         }
+        value.size = qres_json_to_cell(text->data + from, value.size);
+        if (span->size != 0 &&
+            !qres_cell_same(value, (struct qres_cell){text->data + span->from,
+                                                      span->size})) {
+            result = QRES_E_FOUND; /* a repeated key */
+        }
+        *span = (struct qres_span){(uint32_t)from, (uint32_t)value.size};
     }
     object = qres_cell_after(object, leaves.scanner.at);
     return leaves.expected == NULL && qres_json_lead_size(object) == object.size
-               ? QRES_OK
+               ? result
                : QRES_E_RANGE;
 }
 

@@ -381,6 +381,22 @@ static void free_survey_keys(struct qres_json_keys *keys) {
     }
 }
 
+static bool is_remark(struct qres_cell line) {
+    return qres_cell_is_blank(line) || qres_line_marker_size(line) != 0;
+}
+
+/* The text after its byte order mark and leading comments. */
+static struct qres_cell skip_remarks(struct qres_cell text) {
+    size_t at = 0;
+
+    text = qres_line_unmarked(text);
+    for (size_t next = 0;
+         at < text.size && is_remark(qres_text_next_line(text, &next));) {
+        at = next;
+    }
+    return qres_cell_after(text, at);
+}
+
 bool qres_json_detect(struct qres_rewrite *rewrite, struct qres_cell text) {
     uint32_t lines = 0;
     uint32_t objects = 0;
@@ -391,10 +407,12 @@ bool qres_json_detect(struct qres_rewrite *rewrite, struct qres_cell text) {
         struct qres_cell line = qres_rewrite_line(text, &at);
         struct qres_cell close;
 
-        lines += line.size != 0;
         if (is_object(rewrite, line, &close)) {
+            lines++;
             objects++;
             commas += qres_cell_has(close, ',');
+        } else if (text.text[at - 1] == '\n' || !json_begins(line, "{")) {
+            lines += !is_remark(line); /* an unfinished line does not count */
         }
     }
     rewrite->kind = QRES_REWRITE_JSON;
@@ -416,7 +434,7 @@ struct pass {
 bool qres_json_needs_survey(const struct qres_rewrite *rewrite,
                             struct qres_cell start) {
     return rewrite->kind == QRES_REWRITE_JSON ||
-           qres_json_document_begins(qres_line_unmarked(start));
+           qres_json_document_begins(skip_remarks(start));
 }
 
 /* ---- objects --------------------------------------------------------- */
@@ -557,33 +575,60 @@ static void free_pass(struct pass *pass) {
     qres_buffer_free(&pass->line);
 }
 
-/* Completes the rewrite, or sets the refusal. */
+/* Whether an object has most of the table's keys, and no others. */
+static bool is_like_rows(struct qres_json_keys *keys, struct qres_cell object) {
+    struct json_leaves leaves;
+    uint32_t count = 0;
+
+    qres_json_walk(keys->rewrite, object, &leaves);
+    for (; json_leaves_next(&leaves); count++) {
+        if (qres_json_leaf_path(&leaves, &keys->path) != QRES_OK ||
+            column_union_find(&keys->all, qres_buffer_view(&keys->path),
+                              NAMES_EXACT) == COLUMN_NONE) {
+            return false;
+        }
+    }
+    return 2 * count > keys->all.count;
+}
+
+/* However small it is, such an array is another page or sensor. */
+static bool has_rows_in_envelope(struct qres_json_keys *keys) {
+    struct json_scanner scanner = {
+        .input = qres_buffer_view(&keys->rewrite->envelope)};
+    struct json_token token = {JSON_TOKEN_LITERAL, {0}};
+
+    while (token.kind != JSON_TOKEN_END) {
+        bool is_element =
+            token.kind == JSON_TOKEN_ARRAY &&
+            json_begins(qres_cell_after(scanner.input, scanner.at), "{");
+
+        token =
+            is_element ? json_token_value(&scanner) : json_token_next(&scanner);
+        if (is_element && is_like_rows(keys, token.span)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Completes the rewrite, or refuses the text. */
 static int finish_pass(struct qres_json_survey *survey, struct pass *pass,
                        bool is_known) {
     struct qres_json_keys *keys = &pass->keys;
     struct qres_rewrite *rewrite = keys->rewrite;
 
     if (has_identifier_keys(survey, keys)) {
-        survey->exceeds_limit = true;
-        survey->refusal =
-            "the JSON text exceeds the limit of 4,094 keys, 60,000 bytes of "
-            "keys, or about 1,000 keys that few objects have";
+        survey->is_refused = survey->exceeds_limit = true;
         return QRES_OK;
     }
     if (keys->objects == 0 ||
         (!is_known && keys->objects * 2 <= pass->records)) {
+        survey->is_refused = true;
         survey->exceeds_limit = pass->long_records != 0;
-        survey->refusal =
-            survey->exceeds_limit
-                ? "the JSON text has an object that exceeds the limit of 1 MB"
-                : "the JSON text has no array of objects within "
-                  "the limit of 16 levels";
         return QRES_OK;
     }
-    if (pass->long_records != 0 && survey->warning == NULL) {
-        survey->warning = "a JSON object exceeds the limit of 1 MB and is not "
-                          "a row of the table";
-    }
+    survey->drops_objects |= has_rows_in_envelope(keys);
+    rewrite->is_incomplete |= survey->drops_objects;
     if (rewrite->is_array && pass->records == 1) {
         vote_for_mark(&keys->marks, MARK_SEPARATOR,
                       (struct qres_cell){(const uint8_t *)",", 1}, 1);
@@ -620,14 +665,14 @@ static int find_keys(struct qres_json_survey *survey,
 
 /* Appends a part of the envelope, unless it is too large for the record. */
 static int read_envelope(struct qres_json_survey *survey, uint64_t from,
-                         uint64_t end, struct qres_buffer *out) {
+                         uint64_t end, struct qres_rewrite *rewrite) {
+    struct qres_buffer *out = &rewrite->envelope;
     size_t start = out->size;
     size_t got = 0;
     int result;
 
     if (end - from > QRES_JSON_ENVELOPE_MAX) {
-        survey->warning = "the text before or after the JSON array exceeds "
-                          "64 KiB and is stored as malformed rows";
+        rewrite->is_incomplete = true;
         return QRES_OK;
     }
     result = qres_buffer_put(out, NULL, (size_t)(end - from));
@@ -641,7 +686,9 @@ static int read_envelope(struct qres_json_survey *survey, uint64_t from,
 
 static int find_array(struct qres_json_survey *survey,
                       struct qres_rewrite *rewrite, bool may_be_lines) {
-    struct qres_json_document document = {.may_be_lines = may_be_lines};
+    struct qres_json_document document = {
+        .may_be_lines = may_be_lines,
+        .size = survey->start.size - skip_remarks(survey->start).size};
     struct qres_json_array array;
     uint8_t piece[PIECE_SIZE];
     size_t got = 1;
@@ -656,26 +703,21 @@ static int find_array(struct qres_json_survey *survey,
     }
     survey->is_document = !document.is_settled;
     if (result != QRES_OK || !qres_json_document_end(&document, &array) ||
-        (document.is_one_line_object && !survey->expects_array &&
+        (document.is_one_line_object && document.levels[0].own.objects == 1 &&
+         !survey->expects_array &&
          (survey->prefers_lines || array.objects == 1))) {
         return result;
     }
     rewrite->is_array = true;
     rewrite->rows_from = array.from;
     rewrite->rows_end = array.is_truncated ? UINT64_MAX : array.end;
-    result = read_envelope(survey, 0, array.from, &rewrite->envelope);
+    result = read_envelope(survey, 0, array.from, rewrite);
     rewrite->opening_size = (uint32_t)rewrite->envelope.size;
     if (result == QRES_OK && !array.is_truncated) {
-        result =
-            read_envelope(survey, array.end, document.size, &rewrite->envelope);
+        result = read_envelope(survey, array.end, document.size, rewrite);
     }
-    if (array.is_truncated || array.other_size > (array.end - array.from) / 4) {
-        survey->drops_objects = true;
-        survey->warning = array.is_truncated
-                              ? "the JSON array is truncated"
-                              : "the JSON text has several arrays of objects, "
-                                "and only the largest is the table";
-    }
+    survey->drops_objects =
+        array.is_truncated || array.other_size > (array.end - array.from) / 4;
     return result;
 }
 
@@ -701,7 +743,7 @@ int qres_json_survey(struct qres_json_survey *survey,
     int result = QRES_OK;
 
     if (!is_json_lines(rewrite, survey->start) &&
-        qres_json_document_begins(qres_line_unmarked(survey->start))) {
+        qres_json_document_begins(skip_remarks(survey->start))) {
         result = find_array(survey, &whole, has_lines);
     }
     if (!whole.is_array) {
@@ -714,14 +756,15 @@ int qres_json_survey(struct qres_json_survey *survey,
     if (result == QRES_OK) {
         result = find_keys(survey, &whole, has_lines || whole.is_array);
     }
-    if (result != QRES_OK || survey->refusal != NULL) {
+    if (result != QRES_OK || survey->is_refused) {
         qres_rewrite_free(&whole);
-        survey->warning = NULL;
         survey->drops_objects = false;
-        if (!has_lines && !survey->exceeds_limit) {
-            survey->refusal = survey->is_document ? survey->refusal : NULL;
+        survey->is_refused &=
+            has_lines || survey->exceeds_limit || survey->is_document;
+        if (!survey->is_refused) {
             return result;
         }
+        whole.is_incomplete = true;
     }
     qres_rewrite_free(rewrite);
     *rewrite = whole;

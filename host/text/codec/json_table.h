@@ -53,8 +53,8 @@ struct qres_json_layout {
 /*
  * Finds the cells of a JSON object that is a malformed row. Spec: spec/table.md
  * 8.6. An object with a new key, or with an order or spacing that the rewrite
- * record lacks, is stored verbatim. Readers still return the members that are
- * columns.
+ * record lacks, is stored verbatim. It is a row if each of its values has a
+ * cell.
  */
 
 /*
@@ -64,7 +64,8 @@ struct qres_json_layout {
  *   spans  out  [dialect->columns]  empty for an absent member
  *
  * Returns QRES_E_RANGE unless the dialect has a json_depth and the row is one
- * complete object. QRES_E_MEMORY.
+ * complete object. QRES_E_FOUND if the spans are set, but a key has no column
+ * or two different values. QRES_E_MEMORY.
  */
 QRES_MUST_CHECK int qres_json_row_cut(const struct qres_dialect *dialect,
                                       struct qres_cell row,
@@ -91,12 +92,11 @@ struct qres_json_survey {
     bool forces_nesting;    /* they are columns, however many keys they have */
     bool expects_array;     /* even one of a single object, on a single line */
     bool prefers_lines; /* a single line with an object is not an envelope */
-    /* Results; NULL if there is nothing to report. */
-    const char *refusal; /* why the text is not a table */
-    const char *warning; /* why the table lacks a part of the text */
-    bool drops_objects;  /* the warning is about a truncated or second array */
-    bool is_document;    /* the text is JSON throughout, but not JSON Lines */
-    bool exceeds_limit;  /* the refusal is not a question of the format */
+    /* Results; qres_json_loss words them. */
+    bool is_refused;    /* the text is JSON, but not a table */
+    bool exceeds_limit; /* the refusal is not a question of the format */
+    bool drops_objects; /* the array is truncated, or there is a second one */
+    bool is_document;   /* the text is JSON throughout, but not JSON Lines */
 };
 
 /* Whether a text needs a survey, given what qres_rewrite_detect found. */
@@ -104,8 +104,8 @@ bool qres_json_needs_survey(const struct qres_rewrite *rewrite,
                             struct qres_cell start);
 /*
  * Replaces the result of qres_rewrite_detect (`rewrite` and *found) by one that
- * has all keys, and clears it if the text exceeds a limit. Reads the text up to
- * three times. Returns QRES_E_MEMORY or an error of `read`.
+ * has all keys, or by an incomplete one if the text is refused. Reads the text
+ * up to three times. Returns QRES_E_MEMORY or an error of `read`.
  */
 QRES_MUST_CHECK int qres_json_survey(struct qres_json_survey *survey,
                                      struct qres_rewrite *rewrite, bool *found);

@@ -613,6 +613,7 @@ static int note_objects(struct qres_meanings *meanings,
             !qres_row_cut_padded(line, meanings->dialect->separator, spans,
                                  columns)) {
             result = qres_json_row_cut(meanings->dialect, line, &object, spans);
+            result = result == QRES_E_FOUND ? QRES_OK : result;
             line = qres_buffer_view(&object);
         }
         for (uint32_t i = 0; result == QRES_OK && i < columns; i++) {

@@ -3,7 +3,8 @@
  *
  * Module: text/codec. Spec: spec/table.md 8.
  *
- *   u8 kind | swaps << 4 | wide << 5 | has_bom << 6 | has_layer << 7
+ *   u8 kind | swaps << 4 | (wide or is_incomplete) << 5 | has_bom << 6 |
+ *      has_layer << 7
  *   [layer] u8 layer
  *   [JSON]  u8 orders
  *   [kind]  varint gaps, per gap varint 2 * size, bytes;
@@ -275,7 +276,8 @@ int qres_rewrite_pack(const struct qres_rewrite *rewrite,
     uint8_t kind = rewrite->kind == QRES_REWRITE_JSON ? qres_json_kind(rewrite)
                                                       : rewrite->kind;
     uint8_t head =
-        (uint8_t)(kind | rewrite->swaps << 4 | rewrite->wide << 5 |
+        (uint8_t)(kind | rewrite->swaps << 4 |
+                  (rewrite->wide || rewrite->is_incomplete) << 5 |
                   rewrite->has_bom << 6 | (rewrite->layer != 0) << 7);
     int result = qres_buffer_put(out, (uint8_t[]){head, rewrite->layer},
                                  1u + (head >> 7));
@@ -296,6 +298,8 @@ static int unpack_fields(struct qres_rewrite *rewrite,
         qres_kind_json_depth(head & 15u) != 0 ? QRES_REWRITE_JSON : head & 15u;
     rewrite->swaps = (head >> 4 & 1u) != 0;
     rewrite->wide = (head >> 5 & 1u) != 0;
+    rewrite->is_incomplete =
+        rewrite->wide && rewrite->kind != QRES_REWRITE_SPACES;
     rewrite->layer = layer;
     rewrite->has_bom = (head >> 6 & 1u) != 0;
     if (result == QRES_OK &&

@@ -39,9 +39,10 @@ struct qres_rewrite {
     bool wide;  /* spaces: a single one is a part of its cell */
     /* JSON: each key is a path, with tabs between its parts. */
     bool nested;
-    bool has_bom;  /* a byte order mark precedes the first line */
-    bool is_array; /* JSON: the objects are elements of an array */
-    uint8_t layer; /* enum text_layer, which the caller applies */
+    bool has_bom;       /* a byte order mark precedes the first line */
+    bool is_array;      /* JSON: the objects are elements of an array */
+    bool is_incomplete; /* the table lacks objects; see qres_json_loss */
+    uint8_t layer;      /* enum text_layer, which the caller applies */
     uint32_t columns;
     uint32_t keys;           /* columns, but for one that says their order */
     uint32_t order_count;    /* more than that of the columns */
@@ -153,9 +154,14 @@ bool qres_rewrite_cell(struct qres_cell line, size_t *at,
 /* The line that has the byte *at, without its ending; *at is then behind it. */
 struct qres_cell qres_rewrite_line(struct qres_cell text, size_t *at);
 
+/* Why the table lacks objects of its JSON text, and the remedy; or NULL. */
+const char *qres_json_loss(const struct qres_rewrite *rewrite);
 /* The key or path of a column, with its quotes. */
 struct qres_cell qres_json_key(const struct qres_rewrite *rewrite,
                                uint32_t column);
+/* The column of such a key, or rewrite->keys. */
+uint32_t qres_json_find_key(const struct qres_rewrite *rewrite,
+                            struct qres_cell key);
 void qres_json_walk(const struct qres_rewrite *rewrite, struct qres_cell line,
                     struct json_leaves *leaves);
 int qres_json_cut(struct qres_rewriter *rewriter, struct qres_cell line,

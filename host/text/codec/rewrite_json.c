@@ -61,9 +61,37 @@ struct qres_cell qres_json_key(const struct qres_rewrite *rewrite,
     return text_of(rewrite, qres_json_marks(rewrite) + column);
 }
 
+uint32_t qres_json_find_key(const struct qres_rewrite *rewrite,
+                            struct qres_cell key) {
+    uint32_t column = 0;
+
+    while (column < rewrite->keys &&
+           !qres_cell_same(qres_json_key(rewrite, column), key)) {
+        column++;
+    }
+    return column;
+}
+
+const char *qres_json_loss(const struct qres_rewrite *rewrite) {
+    if (!rewrite->is_incomplete) {
+        return NULL;
+    }
+    if (!rewrite->is_array) {
+        return "the JSON text is not a table of objects with up to 4,094 "
+               "recurring keys and 1 MB each; convert it, for example with jq";
+    }
+    if (rewrite->opening_size == 0 ||
+        rewrite->opening_size == rewrite->envelope.size) {
+        return "the JSON array is truncated, or has more than 64 KiB of text "
+               "before or after it";
+    }
+    return "the JSON text has several arrays of objects, and the table is only "
+           "the largest; extract one, for example with jq";
+}
+
 void qres_json_walk(const struct qres_rewrite *rewrite, struct qres_cell line,
                     struct json_leaves *leaves) {
-    json_leaves_begin(leaves, (struct json_scanner){.input = line},
+    json_leaves_begin(leaves, qres_json_scan(line),
                       rewrite->nested ? JSON_DEPTH_MAX : 1);
 }
 
@@ -258,6 +286,7 @@ int qres_json_cut_one_way(struct qres_rewriter *rewriter, struct qres_cell line,
     if (result == QRES_OK) {
         result =
             qres_json_row_cut(&rewriter->names, line, &rewriter->line, spans);
+        result = result == QRES_E_FOUND ? QRES_E_RANGE : result;
     }
     for (uint32_t i = 0; result == QRES_OK && i < rewrite->columns; i++) {
         result = qres_buffer_put(out, "\t", i != 0);

@@ -203,7 +203,7 @@ static int tell_odd(struct qres_table_decoder *decoder, uint32_t row,
 
         result = qres_json_row_cut(decoder->dialect, line, &decoder->object,
                                    members);
-        if (result == QRES_E_RANGE) {
+        if (result == QRES_E_RANGE || result == QRES_E_FOUND) {
             /* A blank line of one JSON key has the mark of a verbatim line. */
             lead = decoder->dialect->json_depth != 0 && line.size > 1 &&
                    line.text[0] == QRES_JSON_ESCAPE && line.text[1] == '\t';

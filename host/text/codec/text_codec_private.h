@@ -311,6 +311,8 @@ QRES_MUST_CHECK int qres_json_sort_members(struct qres_json_layout *layout,
                                            uint32_t order);
 
 /* Whether most of the first lines are objects; a survey finds their keys. */
+/* Starts after what may precede the object of a line. */
+struct json_scanner qres_json_scan(struct qres_cell line);
 bool qres_json_detect(struct qres_rewrite *rewrite, struct qres_cell text);
 /* The kind of a JSON rewrite in its record. */
 uint8_t qres_json_kind(const struct qres_rewrite *rewrite);

@@ -58,7 +58,6 @@ static void guess_text(struct input_encoding *encoding, struct qres_cell text) {
     if (!encoding->text.is_given) {
         encoding->text = encoding_guess(&survey);
     }
-    (void)encoding_survey_warning(&survey, &encoding->text, encoding->warning);
     layer = double_byte_layer(&encoding->text);
     if (layer != TEXT_LAYER_NONE && has_special_bytes(text, is_whole)) {
         encoding->text.layer = layer;

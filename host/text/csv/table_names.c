@@ -78,7 +78,8 @@ static bool is_ascii_name(const struct qres_column *column) {
 
 int column_names_to_utf8(struct text_converter *converter,
                          struct qres_column *columns, uint32_t count,
-                         struct qres_buffer *names) {
+                         struct qres_buffer *names,
+                         struct u32_array *suspects) {
     size_t at = 0;
 
     names->size = 0;
@@ -91,9 +92,12 @@ int column_names_to_utf8(struct text_converter *converter,
         }
         if (text_to_utf8(converter,
                          (struct qres_cell){column->name, column->name_size},
-                         names) != QRES_OK) {
+                         names) != QRES_OK ||
+            (converter->is_suspect && suspects != NULL &&
+             ARRAY_PUSH(suspects, i) != QRES_OK)) {
             return QRES_E_MEMORY;
         }
+        converter->is_suspect = false;
         names->size =
             start + utf8_prefix_size(names->data + start, names->size - start,
                                      QRES_NAME_MAX);
@@ -157,7 +161,7 @@ int table_names_open(struct table_names *names,
     names->schema.column_count = dialect->columns;
     names->schema.columns = names->columns;
     result = column_names_to_utf8(&converter, names->columns, dialect->columns,
-                                  &names->texts);
+                                  &names->texts, NULL);
     text_converter_close(&converter);
     return result;
 }

@@ -552,7 +552,6 @@ struct input_start {
 struct input_encoding {
     struct text_encoding text;
     struct input view; /* replaces the input if that is converted */
-    char warning[ENCODING_WARNING_SIZE]; /* or "" */
 };
 
 /*
@@ -635,11 +634,12 @@ void table_side_column(const struct text_encoding *encoding,
 
 /*
  * Converts the names of `count` columns. Those that change then point into
- * `names`, which is emptied first. Returns 0 or QRES_E_MEMORY.
+ * `names`, which is emptied first. `suspects`, unless NULL, receives the
+ * columns whose names may be wrong. Returns 0 or QRES_E_MEMORY.
  */
 int column_names_to_utf8(struct text_converter *converter,
                          struct qres_column *columns, uint32_t count,
-                         struct qres_buffer *names);
+                         struct qres_buffer *names, struct u32_array *suspects);
 /* Converts the preamble of a dialect; on error the dialect must be freed. */
 int dialect_to_utf8(struct text_converter *converter,
                     struct qres_dialect *dialect);

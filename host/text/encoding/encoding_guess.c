@@ -8,8 +8,6 @@
 
 #include <string.h>
 
-#include "native_only.h"
-
 #define FIELDS_ENOUGH 32
 
 static bool is_lower(uint8_t byte) {
@@ -226,10 +224,11 @@ struct text_encoding encoding_guess(const struct encoding_survey *survey) {
         japanese > 4 * survey->not_japanese) {
         /* ‰V and 年 are each a symbol and a letter, or one kanji. Other
          * fields, such as °C, then decide. */
-        guess.kind = survey->not_western == 0 && japanese < survey->legacy &&
-                             japanese == survey->either
-                         ? ENCODING_WINDOWS_1252
-                         : ENCODING_SHIFT_JIS;
+        if (survey->not_western == 0 && japanese < survey->legacy &&
+            japanese == survey->either) {
+            return (struct text_encoding){.kind = ENCODING_WINDOWS_1252};
+        }
+        guess.kind = ENCODING_SHIFT_JIS;
         guess.is_doubtful = japanese == survey->either ||
                             survey->japanese <= survey->rare_kanji / 2 ||
                             4 * survey->japanese < survey->katakana;
@@ -239,19 +238,6 @@ struct text_encoding encoding_guess(const struct encoding_survey *survey) {
         guess.is_doubtful = is_odd;
     }
     return guess;
-}
-
-bool encoding_survey_warning(const struct encoding_survey *survey,
-                             const struct text_encoding *encoding,
-                             char out[ENCODING_WARNING_SIZE]) {
-    const struct text_converter outcome = {
-        .encoding = *encoding,
-        .converted = survey->legacy,
-        .invalid = encoding->kind == ENCODING_SHIFT_JIS ? survey->not_japanese
-                   : text_encoding_is_legacy(encoding)  ? 0
-                                                        : survey->legacy};
-
-    return NATIVE_ONLY(text_converter_warning(&outcome, out));
 }
 
 /* ---- UTF-16 ------------------------------------------------------------- */

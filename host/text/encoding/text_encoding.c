@@ -109,6 +109,7 @@ static int put_invalid(struct text_converter *converter, struct qres_cell *text,
     }
     *text = qres_cell_after(*text, bytes.size);
     converter->invalid++;
+    converter->is_suspect |= !converter->is_silent;
     if (converter->keeps_invalid) {
         return qres_buffer_put(out, bytes.text, bytes.size);
     }
@@ -156,7 +157,7 @@ static int put_field(struct text_converter *converter, struct qres_cell field,
     if (is_evidently_utf8(encoding, field)) {
         return qres_buffer_put(out, field.text, field.size);
     }
-    converter->converted++;
+    converter->is_suspect |= encoding->is_doubtful;
     if (encoding->kind == ENCODING_WINDOWS_1252) {
         return put_windows_1252(field, out);
     }
@@ -262,36 +263,24 @@ int text_from_utf8(struct text_converter *converter, struct qres_cell text,
 
 /* ---- the converter ------------------------------------------------------ */
 
-bool text_converter_warning(const struct text_converter *converter,
-                            char out[ENCODING_WARNING_SIZE]) {
+void text_converter_problem(const struct text_converter *converter,
+                            char out[ENCODING_PROBLEM_SIZE]) {
     const struct text_encoding *encoding = &converter->encoding;
-    const char *name = text_encoding_name(encoding);
+    const char *problem = "is not valid";
+    const char *remedy = "correct it, or specify --encoding";
 
-    out[0] = '\0';
     if (converter->is_unsupported) {
-        (void)snprintf(out, ENCODING_WARNING_SIZE,
-                       "this system cannot convert %s, so characters beyond "
-                       "ASCII were replaced with U+FFFD; read the file on a "
-                       "system with iconv",
-                       name);
-    } else if (encoding->is_doubtful && converter->converted != 0) {
-        (void)snprintf(out, ENCODING_WARNING_SIZE,
-                       "the text is not UTF-8 and is read as %s, which may be "
-                       "wrong; specify --encoding, such as windows-1252, "
-                       "cp1251 or gbk",
-                       name);
-    } else if (converter->invalid != 0 && !converter->is_silent) {
-        (void)snprintf(
-            out, ENCODING_WARNING_SIZE, "bytes that are not valid %s were %s%s",
-            name,
-            encoding->kind == ENCODING_UTF8 && !encoding->is_given
-                ? "decoded as Windows-1252"
-                : "replaced with U+FFFD",
-            encoding->kind >= ENCODING_UTF16
-                ? "; `qres decompress` restores them"
-                : "; if the text has another encoding, specify --encoding");
+        problem = "is in";
+        remedy = "read it on a system that has iconv";
+    } else if (encoding->is_doubtful) {
+        problem = "is neither UTF-8 nor clearly";
+        remedy = "specify --encoding, such as windows-1252, shift-jis or "
+                 "cp1251";
+    } else if (encoding->kind >= ENCODING_UTF16) {
+        remedy = "correct it";
     }
-    return out[0] != '\0';
+    (void)snprintf(out, ENCODING_PROBLEM_SIZE, "%s %s; %s", problem,
+                   text_encoding_name(encoding), remedy);
 }
 
 void text_converter_close(struct text_converter *converter) {

@@ -25,7 +25,7 @@ struct input;
  */
 
 #define ENCODING_NAME_SIZE    32
-#define ENCODING_WARNING_SIZE 200
+#define ENCODING_PROBLEM_SIZE 128
 
 enum encoding_kind {
     ENCODING_UTF8,
@@ -74,9 +74,9 @@ size_t text_complete_size(struct qres_cell text);
 struct text_converter {
     struct text_encoding encoding;
     bool keeps_invalid;  /* invalid bytes are copied instead of replaced */
-    bool is_silent;      /* and no warning is due */
+    bool is_silent;      /* and they are not suspect */
+    bool is_suspect;     /* some text may be wrong; the caller clears this */
     uint64_t invalid;    /* bytes that were not valid in the encoding */
-    uint64_t converted;  /* fields that were not ASCII */
     bool is_unsupported; /* iconv lacks the encoding: all bytes are invalid */
     void *tables[2];     /* iconv_t to and from UTF-8, opened on demand */
     struct qres_buffer scratch;
@@ -91,9 +91,9 @@ struct text_converter {
 QRES_MUST_CHECK int text_to_utf8(struct text_converter *converter,
                                  struct qres_cell text,
                                  struct qres_buffer *out);
-/* Whether the text converted so far may be wrong, and the warning if so. */
-bool text_converter_warning(const struct text_converter *converter,
-                            char out[ENCODING_WARNING_SIZE]);
+/* Why suspect text may be wrong, and the remedy. Follows "the text ". */
+void text_converter_problem(const struct text_converter *converter,
+                            char out[ENCODING_PROBLEM_SIZE]);
 void text_converter_close(struct text_converter *converter);
 
 /* ==== Encoding guess (encoding_guess.c) =================================== */
@@ -119,10 +119,6 @@ void encoding_survey_add(struct encoding_survey *survey, struct qres_cell text);
 bool encoding_survey_is_enough(const struct encoding_survey *survey);
 /* UTF-8, Windows-1252 or Shift-JIS. */
 struct text_encoding encoding_guess(const struct encoding_survey *survey);
-/* Whether to warn of reading the surveyed text in `encoding`, and with what. */
-bool encoding_survey_warning(const struct encoding_survey *survey,
-                             const struct text_encoding *encoding,
-                             char out[ENCODING_WARNING_SIZE]);
 
 /*
  * ENCODING_UTF16LE or ENCODING_UTF16BE if the first bytes of a file are UTF-16
