@@ -178,15 +178,59 @@ test("the decoder has the cells of texts, and the original", () => {
   table.close();
 });
 
-test("the decoder keeps the text of nulls, and has a string for each row", () => {
+test("the decoder keeps the text of nulls", () => {
   const rows = Array.from({ length: 60 }, (_, i) => `${i},${i === 1 ? "NA" : `${i}.5`}`);
-  const table = decoder.open(qres.compress(Buffer.from(["n,level", ...rows, "60,1,2,3", ""].join("\n"))));
+  const table = decoder.open(qres.compress(Buffer.from(["n,level", ...rows, ""].join("\n"))));
   const cells = table.texts(1);
 
   assert.deepEqual(table.columns[1], { name: "level", kind: "number", logical: "plain", timeUnit: "" });
-  assert.deepEqual([table.rows, cells.length], [61, 61]);
-  assert.deepEqual([...cells.slice(0, 3), cells[60]], ["0.5", "NA", "2.5", ""]);
+  assert.deepEqual([table.rows, cells.length], [60, 60]);
+  assert.deepEqual(cells.slice(0, 3), ["0.5", "NA", "2.5"]);
   assert.equal(table.times(), null);
+  table.close();
+});
+
+test("a malformed row fails a read, unless it is partial", () => {
+  const rows = Array.from({ length: 60 }, (_, i) => `${i},${i}.5`);
+  const text = Buffer.from(["n,level", ...rows.slice(0, 30), "", "30,1,2,3", ...rows.slice(30), ""].join("\n"));
+  const file = qres.compress(text);
+
+  for (const library of [qres, decoder]) {
+    const [table, partial] = [library.open(file), library.open(file, "a.qres", { partial: true })];
+
+    for (const read of [() => table.rows, () => table.column(1), () => table.texts(1)]) {
+      assert.throws(read, /^Error: file: line 33 is malformed, with 4 cells instead of 2.*partial/);
+    }
+    assertSameBytes(table.text(), text);
+    assert.equal(partial.rows, 60);
+    assert.deepEqual([...partial.column(0)], rows.map((_, i) => i));
+    assert.deepEqual(partial.texts(1), rows.map((_, i) => `${i}.5`));
+    table.close();
+    partial.close();
+  }
+});
+
+test("a truncated file yields its intact rows only if it is partial", () => {
+  const file = qres.compress(stations).subarray(0, -1);
+  const table = qres.open(file);
+
+  assert.throws(() => table.column(1), /^Error: file: truncated file.*partial/);
+  table.close();
+  for (const library of [qres, decoder]) {
+    const partial = library.open(file, "a.qres", { partial: true });
+
+    assert.equal(partial.column(1).length, lines.length - 1);
+    partial.close();
+  }
+});
+
+test("text in Shift-JIS is decoded", () => {
+  const [name, ...states] = ["8FF391D4", "90B38FED", "88D98FED82C582B7"].map((hex) => Buffer.from(hex, "hex"));
+  const cells = Array.from({ length: 40 }, (_, i) => [`${i},`, states[i % 2], "\n"]);
+  const table = qres.open(Buffer.concat(["n,", name, "\n", ...cells.flat()].map((part) => Buffer.from(part))));
+
+  assert.equal(table.columns[1].name, "状態");
+  assert.deepEqual(table.texts(1).slice(0, 2), ["正常", "異常です"]);
   table.close();
 });
 

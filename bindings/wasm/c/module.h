@@ -29,7 +29,13 @@ struct module_table {
     struct qres_file *file;
     const struct qres_info *info;
     size_t rows;
+    char encoding
+        [ENCODING_NAME_SIZE]; /* of the strings read so far; "": UTF-8 */
 };
+
+/* Notes the encoding of strings that the module has no table to convert. */
+void module_note_encoding(struct module_table *table,
+                          const struct printer *printer);
 
 /* A column as float64, NaN where nothing is; to be freed. NULL: module_error.
  * Times are milliseconds since 1970. */
@@ -37,9 +43,9 @@ double *module_numbers(const struct module_table *table, uint32_t column);
 
 /* `bytes` are taken over, whatever the outcome; NULL: module_error. A text
  * table is compressed first, and damage is reported when rows are read. With
- * `is_strict`, only an intact .qres file opens. */
+ * `is_strict`, only a .qres file opens, which must be intact unless `is_partial`. */
 struct module_table *module_open(const char *name, uint8_t *bytes, size_t size,
-                                 bool is_strict);
+                                 bool is_strict, bool is_partial);
 void module_close(struct module_table *table);
 
 /* ---- a column, sample by sample ----------------------------------------- */

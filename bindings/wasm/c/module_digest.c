@@ -85,7 +85,7 @@ static bool fold_column(struct qres_blake3 *hash,
 static bool fold_table(struct qres_blake3 *hash, char *text, size_t size) {
     /* The table takes the text over. */
     struct module_table *table =
-        module_open("digest", (uint8_t *)text, size, false);
+        module_open("digest", (uint8_t *)text, size, false, false);
     bool is_done = table != NULL;
 
     if (is_done) {

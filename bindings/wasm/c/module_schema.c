@@ -77,7 +77,7 @@ static int append_cells(const struct qres_cells *cells, size_t count) {
 
 /* The cells of any column, as text. NULL: module_error. */
 EXPORT("texts")
-const struct module_strings *module_texts(const struct module_table *table,
+const struct module_strings *module_texts(struct module_table *table,
                                           uint32_t column) {
     const char *names[] = {table->info->fields[column].name, NULL};
     const struct qres_selection selection = {.names = names,
@@ -92,6 +92,7 @@ const struct module_strings *module_texts(const struct module_table *table,
         if (result != QRES_OK || batch->row_count == 0) {
             break;
         }
+        module_note_encoding(table, &rows->printer);
         stored = append_cells(batch->cells, (size_t)batch->row_count);
     }
     qres_rows_close(rows);

@@ -4,6 +4,7 @@
  * Bindings: wasm.
  */
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -116,6 +117,16 @@ EXPORT("close") void module_close(struct module_table *table) {
     }
 }
 
+void module_note_encoding(struct module_table *table,
+                          const struct printer *printer) {
+    const struct text_converter *converter = &printer->encoding.converter;
+
+    if (converter->is_unsupported) {
+        (void)snprintf(table->encoding, sizeof table->encoding, "%s",
+                       text_encoding_name(&converter->encoding));
+    }
+}
+
 static bool is_qres(const uint8_t *bytes, size_t size) {
     return size >= QRES_MAGIC_SIZE && qres_magic_check(bytes) != QRES_E_DATA;
 }
@@ -158,9 +169,9 @@ static int check_chunks(const struct module_table *table, const char *name) {
 
 EXPORT("open")
 struct module_table *module_open(const char *name, uint8_t *bytes, size_t size,
-                                 bool is_strict) {
+                                 bool is_strict, bool is_partial) {
     struct module_table *table = calloc(1, sizeof *table);
-    struct qres_options options = {.only_qres = 1};
+    struct qres_options options = {.only_qres = 1, .partial = is_partial};
     int result = QRES_OK;
 
     if (table == NULL) {
@@ -170,9 +181,9 @@ struct module_table *module_open(const char *name, uint8_t *bytes, size_t size,
     }
     table->bytes = bytes;
     table->size = size;
-    if (is_strict) {
+    if (is_strict && !is_partial) {
         result = check_chunks(table, name);
-    } else if (!is_qres(bytes, size)) {
+    } else if (!is_strict && !is_qres(bytes, size)) {
         result = take_text(table, name);
     }
     if (result == QRES_OK) {
@@ -188,6 +199,7 @@ struct module_table *module_open(const char *name, uint8_t *bytes, size_t size,
         (void)files_fail_at(table->file, &fault, &module_error);
         table->info = qres_file_info(table->file);
         table->rows = (size_t)table->info->row_count;
+        module_note_encoding(table, &table->file->printer);
     }
     if (result != QRES_OK) {
         module_close(table);
@@ -196,8 +208,20 @@ struct module_table *module_open(const char *name, uint8_t *bytes, size_t size,
     return table;
 }
 
-EXPORT("rows") double module_rows(const struct module_table *table) {
-    return (double)table->rows;
+/* Leaves out the lines that are not rows. Negative: an error. */
+EXPORT("rows") double module_rows(struct module_table *table) {
+    const struct qres_selection selection = {.names = files_no_names,
+                                             .batch_rows = UINT64_MAX};
+    const struct qres_batch *batch;
+    struct qres_rows *rows = NULL;
+    int result = qres_file_read(table->file, &selection, &rows, &module_error);
+
+    if (result == QRES_OK) {
+        result = qres_rows_next(rows, &batch, &module_error);
+    }
+    table->rows = result == QRES_OK ? (size_t)batch->row_count : table->rows;
+    qres_rows_close(rows);
+    return result == QRES_OK ? (double)table->rows : -1;
 }
 
 EXPORT("columns") uint32_t module_columns(const struct module_table *table) {
@@ -217,15 +241,18 @@ uint32_t module_kind(const struct module_table *table, uint32_t column) {
     return (uint32_t)table->info->fields[column].kind;
 }
 
-/* 0: name, 1: unit, 2: how it is spelled, 3: zone of times; or "". */
+/*
+ * 0: name, 1: unit, 2: how it is spelled, 3: zone of times, 4: the table's
+ * `encoding`; or "".
+ */
 EXPORT("words")
 const char *module_words(const struct module_table *table, uint32_t column,
                          uint32_t what) {
     const struct qres_field *field = &table->info->fields[column];
     const char *const words[] = {field->name, field->unit, field->spelled,
-                                 field->zone};
+                                 field->zone, table->encoding};
 
-    return what < 4 && words[what] != NULL ? words[what] : "";
+    return what < 5 && words[what] != NULL ? words[what] : "";
 }
 
 /* The bytes that the file was made from. */

@@ -8,9 +8,9 @@
 import { instantiate, type Source } from "./bytes_of.js";
 import type { Logical, TimeUnit } from "./logical.js";
 import { type Exports, Memory } from "./memory.js";
-import { type OpenTable, openTable } from "./table.js";
+import { type OpenOptions, type OpenTable, openTable } from "./table.js";
 
-export type { Logical, TimeUnit };
+export type { Logical, OpenOptions, TimeUnit };
 
 /** The type of a column's values; "other" is text. */
 export type Kind = "number" | "time" | "other";
@@ -31,7 +31,7 @@ export interface Column {
  * arrays are copies. Methods throw an Error on failure.
  */
 export interface Table {
-  /** The number of rows. */
+  /** The number of rows. Like a read, it throws if some cannot be read. */
   readonly rows: number;
   readonly columns: Column[];
   /**
@@ -64,14 +64,16 @@ export interface Decoder {
    * Opens a copy of a .qres file, which the caller must close. For other
    * input, or a damaged file, throws an Error whose message begins with `name`.
    */
-  open(bytes: Uint8Array, name?: string): Table;
+  open(bytes: Uint8Array, name?: string, options?: OpenOptions): Table;
 }
 
 const KINDS = { integer: "number", real: "number", time: "time", text: "other" } as const;
 
 function readOnlyView(table: OpenTable, fileName: string): Table {
   return {
-    rows: table.rows,
+    get rows() {
+      return table.rows;
+    },
     columns: table.columns.map(({ name, kind, logical, timeUnit }) => ({
       name,
       kind: KINDS[kind],
@@ -87,12 +89,7 @@ function readOnlyView(table: OpenTable, fileName: string): Table {
       }
       return table.column(index);
     },
-    texts(index) {
-      const cells = table.strings(index, (text) => text);
-
-      // Malformed rows count in `rows`, but have no cells.
-      return cells.concat(Array<string>(table.rows - cells.length).fill(""));
-    },
+    texts: (index) => table.strings(index, (text) => text),
     text: () => table.text(),
     close() {
       table.close();
@@ -106,6 +103,7 @@ export async function load(source?: Source): Promise<Decoder> {
   const memory = new Memory(await instantiate<Exports>(source));
 
   return {
-    open: (bytes, name = "file") => readOnlyView(openTable(memory, bytes, name, true), name),
+    open: (bytes, name = "file", options = {}) =>
+      readOnlyView(openTable(memory, bytes, name, true, options), name),
   };
 }

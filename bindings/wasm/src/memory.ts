@@ -27,7 +27,7 @@ export interface Exports extends Basics {
     level: number,
     maxError: number,
   ): number;
-  open(name: number, bytes: number, size: number, isStrict: boolean): number;
+  open(name: number, bytes: number, size: number, isStrict: boolean, isPartial: boolean): number;
   close(table: number): void;
   rows(table: number): number;
   columns(table: number): number;
@@ -85,10 +85,15 @@ export class Memory<Calls extends Basics = Exports> {
     }
   }
 
-  string(at: number): string {
+  /** The bytes of a string, until the next call. */
+  view(at: number): Uint8Array {
     const bytes = new Uint8Array(this.call.memory.buffer);
 
-    return new TextDecoder().decode(bytes.subarray(at, bytes.indexOf(0, at)));
+    return bytes.subarray(at, bytes.indexOf(0, at));
+  }
+
+  string(at: number): string {
+    return new TextDecoder().decode(this.view(at));
   }
 
   uint8(at: number, count: number): Uint8Array {

@@ -6,9 +6,9 @@
 import { instantiate, type Source } from "./bytes_of.js";
 import type { Logical, TimeUnit } from "./logical.js";
 import { type Exports, Memory } from "./memory.js";
-import { openTable, taken } from "./table.js";
+import { type OpenOptions, openTable, taken } from "./table.js";
 
-export type { Logical, TimeUnit };
+export type { Logical, OpenOptions, TimeUnit };
 
 /** Compression settings. The defaults are those of `qres compress`. */
 export interface CompressOptions {
@@ -159,7 +159,7 @@ export interface Verdict {
  * arrays are copies. Methods throw an Error on failure.
  */
 export interface Table {
-  /** The number of rows. */
+  /** The number of rows. Like a read, it throws if some cannot be read. */
   readonly rows: number;
   readonly columns: Column[];
   /** The size as a .qres file, in bytes. */
@@ -211,7 +211,7 @@ export interface Qres {
    * Opens a copy of a .qres file or text table; the caller must close it.
    * `name` appears in error messages.
    */
-  open(bytes: Uint8Array, name?: string): Table;
+  open(bytes: Uint8Array, name?: string, options?: OpenOptions): Table;
   /** Compresses a text table and returns the .qres file. */
   compress(text: Uint8Array, options?: CompressOptions): Uint8Array;
   // eslint-disable-next-line @typescript-eslint/unified-signatures -- the first is released
@@ -236,8 +236,8 @@ class Module implements Qres {
     return digest;
   }
 
-  open(bytes: Uint8Array, name = "file"): Table {
-    return openTable(this.#memory, bytes, name, false);
+  open(bytes: Uint8Array, name = "file", options: OpenOptions = {}): Table {
+    return openTable(this.#memory, bytes, name, false, options);
   }
 
   compress(text: Uint8Array, options: CompressSettings = {}): Uint8Array {

@@ -3,7 +3,7 @@
  *
  * Bindings: wasm. Calls are those of qres.ts, and give promises.
  */
-import type { Qres, Table } from "./qres.js";
+import type { OpenOptions, Qres, Table } from "./qres.js";
 
 /** `target` is the id of the call that opened it; without: the module itself. */
 export interface Call {
@@ -29,7 +29,7 @@ export type RemoteTable = Later<Table> &
   Pick<Table, "rows" | "columns" | "size" | "textSize">;
 
 export type RemoteQres = Omit<Later<Qres>, "open"> & {
-  open(bytes: Uint8Array, name?: string): Promise<RemoteTable>;
+  open(bytes: Uint8Array, name?: string, options?: OpenOptions): Promise<RemoteTable>;
   /** Ends the worker, and with it all that is under way. */
   end(): void;
 };
@@ -128,8 +128,8 @@ export async function connect(
     digest: ask("digest"),
     compress: ask("compress"),
     text: ask("text"),
-    async open(bytes, name) {
-      const [id, answer] = line.call("open", [bytes, name]);
+    async open(bytes, name, options) {
+      const [id, answer] = line.call("open", [bytes, name, options]);
       const about: object = await answer;
       const calls = TABLE_CALLS.map((call) => [call, ask(call, id)]);
 

@@ -51,8 +51,15 @@ export function serve(
     if (name !== opener || target !== undefined) {
       return result;
     }
-    opened.set(id, result);
-    return describe(result as never);
+    try {
+      const about = describe(result as never);
+
+      opened.set(id, result);
+      return about;
+    } catch (error) {
+      (result as { close(): void }).close();
+      throw error;
+    }
   };
 
   scope.addEventListener("message", ({ data }) => {

@@ -3,9 +3,18 @@
  *
  * Bindings: wasm. qres.ts documents its interface.
  */
-import { cellText, type Logical, LOGICALS, TIME_UNITS } from "./logical.js";
+import { cellText, type Decode, decoderOf, type Logical, LOGICALS, TIME_UNITS } from "./logical.js";
 import { columnOf, type Exports, type Memory, Opened } from "./memory.js";
 import type { Column, Guesses, Kind, Replay, Suspicion, Table, Verdict } from "./qres.js";
+
+/** How a table is read. */
+export interface OpenOptions {
+  /**
+   * Skips malformed rows and damaged or missing row groups. By default, a read
+   * that needs them throws.
+   */
+  partial?: boolean;
+}
 
 const KINDS: readonly Kind[] = [
   ...["real", "real"],
@@ -28,12 +37,18 @@ export function taken(memory: Memory, result: number): Uint8Array {
   return bytes;
 }
 
+/** Decodes the strings that the module has returned so far. */
+function decoderOfTable(memory: Memory, table: number): Decode {
+  return decoderOf(memory.string(memory.call.words(table, 0, 4)));
+}
+
 /**
  * Copies and frees a struct module_strings. A null becomes the result of
  * `nullOf`, which receives its original text, such as "NA".
  */
 function takeStrings<Null>(
   memory: Memory,
+  table: number,
   at: number,
   logical: Logical | undefined,
   nullOf: (text: string) => Null,
@@ -41,6 +56,7 @@ function takeStrings<Null>(
   if (at === 0) {
     throw memory.error();
   }
+  const decode = decoderOfTable(memory, table);
   const { buffer } = memory.call.memory;
   const [bytes, offsets, marks, count] = memory.seven(at);
   // The low halves of int64 offsets.
@@ -49,7 +65,7 @@ function takeStrings<Null>(
   const strings = Array.from(memory.uint8(marks, count), (mark, row) => {
     const cell = heap.subarray(ends[2 * row], ends[2 * row + 2]);
 
-    return mark === 0 ? nullOf(cellText(cell)) : cellText(cell, logical);
+    return mark === 0 ? nullOf(cellText(cell, decode)) : cellText(cell, decode, logical);
   });
 
   memory.call.strings_free();
@@ -58,8 +74,9 @@ function takeStrings<Null>(
 
 function describeColumn(memory: Memory, table: number, index: number): Column {
   const call = memory.call;
+  const decode = decoderOfTable(memory, table);
   const [name, unit, spelled, zone] = [0, 1, 2, 3].map((what) =>
-    memory.string(call.words(table, index, what)),
+    decode(memory.view(call.words(table, index, what))),
   ) as [string, string, string, string];
   const part = (what: number) => call.logical(table, index, what);
   const logical = LOGICALS[part(0)] ?? "plain";
@@ -67,7 +84,7 @@ function describeColumn(memory: Memory, table: number, index: number): Column {
   const categories =
     part(4) === 0
       ? null
-      : takeStrings(memory, call.categories(table, index), logical, () => null);
+      : takeStrings(memory, table, call.categories(table, index), logical, () => null);
 
   return {
     name,
@@ -85,21 +102,30 @@ function describeColumn(memory: Memory, table: number, index: number): Column {
 }
 
 export class OpenTable extends Opened<Exports> implements Table {
-  readonly rows: number;
   readonly columns: Column[] = [];
   readonly size: number;
   #memory: Memory;
+  #rows: number | undefined;
 
   constructor(memory: Memory, at: number) {
     super(memory, at, "table");
     const call = memory.call;
 
     this.#memory = memory;
-    this.rows = call.rows(at);
     this.size = call.size(at);
     for (let i = 0; i < call.columns(at); i++) {
       this.columns.push(describeColumn(memory, at, i));
     }
+  }
+
+  /** The module sizes its arrays by this count, so it precedes their calls. */
+  get rows(): number {
+    const count = this.#rows ?? this.#memory.call.rows(this.at);
+
+    if (count < 0) {
+      throw this.#memory.error();
+    }
+    return (this.#rows = count);
   }
 
   get textSize(): number {
@@ -122,22 +148,23 @@ export class OpenTable extends Opened<Exports> implements Table {
 
     return isAlone && this.columns[index]?.kind === "time"
       ? this.column(index)
-      : this.#takeNumbers(call.times(this.at));
+      : this.#takeNumbers(this.rows, call.times(this.at));
   }
 
   column(index: number): Float64Array {
     return this.#takeNumbers(
+      this.rows,
       this.#memory.call.numbers(this.at, columnOf(this.columns, index)),
     );
   }
 
-  #takeNumbers(at: number): Float64Array {
+  #takeNumbers(count: number, at: number): Float64Array {
     const memory = this.#memory;
 
     if (at === 0) {
       throw memory.error();
     }
-    const numbers = memory.float64(at, this.rows);
+    const numbers = memory.float64(at, count);
     memory.call.release(at);
     return numbers;
   }
@@ -151,7 +178,7 @@ export class OpenTable extends Opened<Exports> implements Table {
     const memory = this.#memory;
     const at = memory.call.texts(this.at, columnOf(this.columns, index));
 
-    return takeStrings(memory, at, this.columns[index]?.logical, nullOf);
+    return takeStrings(memory, this.at, at, this.columns[index]?.logical, nullOf);
   }
 
   file(): Uint8Array {
@@ -164,12 +191,12 @@ export class OpenTable extends Opened<Exports> implements Table {
 
   replay(index: number, allowedError: number): Replay {
     const memory = this.#memory;
+    const rows = this.rows;
     const at = memory.call.replay(
       this.at,
       columnOf(this.columns, index),
       allowedError,
     );
-    const rows = this.rows;
 
     if (at === 0) {
       throw memory.error();
@@ -191,8 +218,8 @@ export class OpenTable extends Opened<Exports> implements Table {
 
   guesses(index: number): Guesses {
     const memory = this.#memory;
-    const at = memory.call.guesses(this.at, columnOf(this.columns, index));
     const rows = this.rows;
+    const at = memory.call.guesses(this.at, columnOf(this.columns, index));
     const taps = 8;
 
     if (at === 0) {
@@ -258,10 +285,11 @@ export function openTable(
   bytes: Uint8Array,
   name: string,
   isStrict: boolean,
+  { partial = false }: OpenOptions,
 ): OpenTable {
   const copy = memory.put(bytes); // which the module takes over
   const at = memory.withStrings([name], ([names]) =>
-    memory.call.open(names, copy, bytes.length, isStrict),
+    memory.call.open(names, copy, bytes.length, isStrict, partial),
   );
 
   if (at === 0) {

@@ -444,6 +444,8 @@ static int find_field(const struct qres_file *file, const char *name,
     return fault_set(fault, QRES_E_FOUND, "unknown column \"%.80s\"", name);
 }
 
+const char *const files_no_names[] = {NULL};
+
 static int choose(const struct qres_file *file, const char *const *names,
                   struct print_job *job, struct fault *fault) {
     uint32_t *chosen;
@@ -456,13 +458,14 @@ static int choose(const struct qres_file *file, const char *const *names,
     while (names[count] != NULL) {
         count++;
     }
-    if (count == 0 || count > file->info.field_count) {
+    if ((count == 0 && names != files_no_names) ||
+        count > file->info.field_count) {
         return fault_set(fault, QRES_E_ARG,
                          count == 0 ? "names: no columns are selected"
                                     : "names: more names than columns; remove "
                                       "duplicate or unknown names");
     }
-    chosen = calloc(count, sizeof *chosen);
+    chosen = calloc(count + 1, sizeof *chosen);
     if (chosen == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }

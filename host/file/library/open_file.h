@@ -232,6 +232,9 @@ int files_select(const struct qres_file *file,
                  const struct qres_selection *selection, struct print_job *job,
                  struct fault *fault);
 
+/* As the `names` of a read, counts the rows without decoding a column. */
+extern const char *const files_no_names[];
+
 /* As many as the program allows, to be closed; NULL: none. */
 struct qres_threads *files_threads(const struct qres_file *file);
 

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "fault.h"
+#include "native_only.h"
 #include "utf8.h"
 
 /* ---- scanning ----------------------------------------------------------- */
@@ -78,6 +79,11 @@ static void *open_table(struct text_converter *converter, bool to_utf8) {
     if (*table == NULL && !converter->is_unsupported) {
         *table = system_iconv_open(&converter->encoding, to_utf8);
         converter->is_unsupported = *table == NULL;
+    }
+    /* JavaScript decodes the bytes, unless they may be taken for syntax. */
+    if (!NATIVE_ONLY(true) &&
+        converter->encoding.layer < TEXT_LAYER_SHIFT_JIS) {
+        converter->keeps_invalid = converter->is_silent = true;
     }
     return *table;
 }

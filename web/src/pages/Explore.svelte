@@ -66,7 +66,7 @@
       // After a reload, opening the same file restores the view in the URL.
       if (address.get("stream") !== file.name) address.go("explore", "");
     } catch (cause) {
-      error = `Cannot open the file: ${messageOf(cause)}`;
+      error = `Cannot open the file: ${messageOf(cause).replace("partial reads", "qres cat --partial reads")}`;
     }
     isOpening = false;
     if (chooser) chooser.value = "";
