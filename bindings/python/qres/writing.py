@@ -291,6 +291,15 @@ def sink_polars(frame: Any, path: Target, **options: Any) -> None:
     write(path, frame, **options)
 
 
+def report_truncation(path: PathLike) -> None:
+    """Appending completes the file, so that no reader would notice it later."""
+    with append_target(path) as file:
+        if file and lib.qres_file_info(file.file).field_count and lib.files_reach_end(
+                file.file, ffi.NULL):
+            notify(f"{file.path}: the file was truncated; the new rows follow its "
+                   f"{count_rows(path)} intact rows")
+
+
 def count_rows(path: PathLike) -> int:
     with append_target(path) as file:
         return int(lib.qres_file_info(file.file).row_count) if file else 0
@@ -389,6 +398,7 @@ def append(path: PathLike, frame: Any, *, add_columns: bool = False,
                 max_error, threads, progress, time=time)
         else:
             check_same_time(local, name, time)
+            report_truncation(local)
             put(local, rows, lib.QRES_APPEND, level, max_error, threads, progress,
                 add_columns)
             check_appended(local, name, stored)

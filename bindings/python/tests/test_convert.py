@@ -169,18 +169,20 @@ def test_units_survive():
     assert [field.unit for field in qres.open("a.qres").fields] == [None, "kW"]
 
 
-def test_omitted_rows_give_exit_code_1():
+def test_omitting_rows_requires_partial():
     rows = [f"{i},{i ** 5 % 99991}.5\n" for i in range(300)]
     Path("a.csv").write_text("".join(["n,v\n", *rows[:99], "1,2,3,4,5\n", *rows[99:]]))
     for name in ("b.parquet", "b.jsonl"):
-        code, said = command("a.csv", name)
-        assert code == 1 and "malformed" in said, said
+        fails(4, "line 101 is malformed", "a.csv", name)
+        code, said = command("a.csv", name, "--partial")
+        assert code == 0 and "1 malformed row" in said, said
     Path("a.csv").write_text("".join(["n,v\n", *rows]))
     data = subprocess.check_output([QRES, "compress", "-q", "--group", "100", "a.csv",
                                     "-o", "-"])
     Path("a.qres").write_bytes(data[:len(data) * 3 // 4])
-    code, said = command("a.qres", "c.parquet")
-    assert code == 1 and "only the first" in said, said
+    fails(4, "--partial reads the rest", "a.qres", "c.parquet")
+    code, said = command("a.qres", "c.parquet", "--partial")
+    assert code == 0 and "truncated" in said, said
     assert len(pq.read_table("c.parquet")) in (100, 200)
 
 

@@ -155,8 +155,10 @@ def test_damage_follows_the_rows_before_it(directory):
     write_all(directory, {"a": values}, {"a": values})
     data = bytearray((directory / "1.qres").read_bytes())
     (directory / "1.qres").write_bytes(data[:len(data) // 2])
+    with raises(qres.DataError, "1.qres: truncated"):
+        qres.open(directory)
     with noticed("1.qres: truncated"):
-        assert len(qres.open(directory)["a"]) == 1000
+        assert len(qres.open(directory, partial=True)["a"]) == 1000
     data[len(data) // 2] ^= 1
     (directory / "1.qres").write_bytes(data)
     batches = pa.RecordBatchReader.from_stream(qres.open(directory))
@@ -195,10 +197,10 @@ def test_dask_answers_from_statistics(directory):
 
 
 def test_dask_does_not_count_malformed_rows(directory):
-    (directory / "a.csv").write_text("a,b\n" + "1,2\n" * 20 + "oops\n" + "3,4\n" * 20)
+    (directory / "a.csv").write_text("a,b\n" + "1,2\n" * 20 + "5,6,7\n" + "3,4\n" * 20)
     command("compress", directory / "a.csv")
     with noticed("1 malformed row"):
-        frame = qres.read_dask(directory)
+        frame = qres.read_dask(directory, partial=True)
         assert len(frame) == frame["a"].count().compute() == 40
 
 

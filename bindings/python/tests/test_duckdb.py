@@ -339,10 +339,10 @@ def test_dataset_arguments(directory):
     with raises(duckdb.Error, "site"):
         rows(connection, "FROM read_qres('h', filename='site')")
     Path("cut.qres").write_bytes(Path("h/site=a/p.qres").read_bytes()[:-5])
-    with raises(duckdb.Error, "truncated file.*allow_truncated=true"):
+    with raises(duckdb.Error, "truncated file.*partial"):
         rows(connection, "FROM 'cut.qres'")
     with noticed("cut.qres"):
-        assert rows(connection, "FROM read_qres('cut.qres', allow_truncated=true)") == [
+        assert rows(connection, "FROM read_qres('cut.qres', partial=true)") == [
             (1,), (2,)]
 
 
@@ -389,12 +389,13 @@ def test_warnings(directory):
     connection = connect(directory)
     lines = [f"{i},{i}.5\n" for i in range(500)]
     compress("t", "".join(["id,v\n", *lines, "1,2,3,4\n7,jam\n", *lines]))
-    assert rows(connection, "SELECT count(*), count(v) FROM 't.qres'") == [(1001, 1000)]
+    table = "FROM read_qres('t.qres', partial=true)"
+    assert rows(connection, f"SELECT count(*), count(v) {table}") == [(1001, 1000)]
     messages = str(rows(connection, "SELECT message FROM duckdb_logs"))
     assert "1 malformed row" in messages and "read as null" in messages, messages
     connection.execute("SET warnings_as_errors = true")
     with raises(duckdb.InvalidInputException, "t.qres"):
-        rows(connection, "FROM 't.qres'")
+        rows(connection, table)
 
 
 def test_damaged_page(directory):

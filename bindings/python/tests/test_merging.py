@@ -121,7 +121,7 @@ def test_no_value_is_lost(directory):
     qres.write("a.qres", day(1, n=2**53 + 1))
     lines = "time,v\n" + "2025-06-02 00:00:00,1.5\n" * 600
     for last, words in (("2025-06-03 00:00:00,ERR\n", 'hold "ERR"'),
-                        ("a,b,c,d\n", "1 malformed row")):
+                        ("2025-06-03 00:00:00,1,2\n", "1 malformed row")):
         Path("b.csv").write_text(lines + last)
         with rejected(directory, words):
             qres.merge("a.qres", "b.csv")

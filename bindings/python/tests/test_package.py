@@ -144,16 +144,16 @@ def test_cut_file(folder):
         path.write_bytes(path.read_bytes()[:size])
         with warnings.catch_warnings(record=True) as said:
             warnings.simplefilter("always")
-            table = qres.open(path)
+            table = qres.open(path, partial=True)
             rows = len(table.to_pandas())
         assert [one.category for one in said] == [qres.Notice] * notices
         assert rows == 3000 if not notices else 0 < rows < 3000, rows
-        assert not notices or str(rows) in str(said[0].message)
+        assert not notices or "truncated" in str(said[0].message)
     with warnings.catch_warnings(record=True) as said:
         warnings.simplefilter("always")
         for _ in range(2):
             qres.append(path, {"a": [1]})
-    assert len(said) == 1 and f"{rows} rows are kept" in str(said[0].message)
+    assert len(said) == 1 and f"{rows} intact rows" in str(said[0].message)
     assert said[0].filename == __file__
     assert len(qres.open(path)) == rows + 2
 

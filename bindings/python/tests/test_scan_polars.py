@@ -224,8 +224,8 @@ def test_appended_categories_and_malformed_rows(directory):
     qres.append(path, {"x": ["new"]})
     assert qres.scan_polars(path).collect()["x"].to_list() == ["b", "new"]
     with noticed("1 malformed row"):
-        text = b"a,b\n" + b"1,2\n" * 20 + b"oops\n" + b"3,4\n" * 20
-        assert len(qres.scan_polars(text).collect()) == 40
+        text = b"a,b\n" + b"1,2\n" * 20 + b"5,6,7\n" + b"3,4\n" * 20
+        assert len(qres.scan_polars(text, partial=True).collect()) == 40
 
 
 def test_more_row_groups_than_one_frame_has(directory):
