@@ -224,7 +224,7 @@ struct qres_selection {
 struct qres_batch {
     const struct qres_cells *cells; /* one per selected column, in that order */
     uint64_t row_count;             /* 0: no more rows */
-    uint64_t left_out;              /* malformed rows omitted so far */
+    uint64_t left_out;              /* malformed rows that `partial` skipped */
 };
 
 /*
@@ -273,10 +273,11 @@ int qres_file_read(const struct qres_file *file,
  * Sets `*batch` to the next batch; an empty batch marks the end. The iterator
  * owns the batch, which is valid until the next call or qres_rows_close.
  *
- * Returns 0, or QRES_E_LIMIT if a batch exceeds `memory_max`. A corrupt or
- * truncated file yields the intact rows before the fault and then the error, or
- * only the error if `batch_rows` is UINT64_MAX. After QRES_E_CANCEL, the next
- * call resumes; other errors are permanent.
+ * Returns 0, or QRES_E_LIMIT if a batch exceeds `memory_max`. Unless `partial`
+ * is set, QRES_E_DATA also reports a malformed row, or an invalid timestamp in a
+ * read with a time range. The row groups before a fault precede its error, unless
+ * `batch_rows` is UINT64_MAX. After QRES_E_CANCEL, the next call resumes; other
+ * errors are permanent.
  */
 int qres_rows_next(struct qres_rows *rows, const struct qres_batch **batch,
                    struct qres_error *error);
@@ -311,8 +312,8 @@ enum qres_form {
  *   write      in  receives the output in order; returns 0 to continue
  *   context    in  passed to `write`
  *
- * Omitted rows and columns are reported through `notice` and the selection's
- * `counts`. `write` may have received partial output before an error.
+ * Omitted columns, and rows that `partial` skips, are reported through `notice`
+ * and the selection's `counts`. `write` may have received partial output before an error.
  *
  * Returns 0, an error of qres_file_read, QRES_E_CANCEL if `write` returns
  * non-zero, or QRES_E_ARG if rows or columns are selected with QRES_ORIGINAL.

@@ -127,8 +127,8 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "--time-format specify it. A TIME with a time zone denotes an "
          "instant; one without is compared with the local time written in each "
          "row.\n"
-         "Exits with status 1 if it had to skip rows that might match the "
-         "selection.",
+         "Fails if a row that might match the selection is malformed, damaged "
+         "or missing, unless --partial is given.",
          1, SIZE_MAX,
          "qres cat weather.qres --columns time,temp --rows 100:200\n"
          "# Export one day as JSON Lines\n"
