@@ -180,8 +180,8 @@ class Trial:
         done = subprocess.run([self.qres, *words], cwd=self.folder,
                               stdin=subprocess.DEVNULL, capture_output=True,
                               timeout=SECONDS, check=False)
-        if is_ragged and done.returncode == 1 and b"malformed row" in done.stderr:
-            return 1, done.stdout
+        if is_ragged and done.returncode == 4 and b" is malformed" in done.stderr:
+            return 1, self.need(*words, "--partial")
         # What the command mended by itself is a fault of its coder.
         if done.returncode not in (0, *REFUSED) or b"report" in done.stderr:
             raise Loss(f"{self.script[-1]}: exit code {done.returncode}: "

@@ -436,7 +436,8 @@ static void exports_tell(void **state) {
     struct qres_options options = {.bytes = table,
                                    .size = sizeof table - 1,
                                    .notice = keep_notice,
-                                   .context = told};
+                                   .context = told,
+                                   .partial = 1};
     struct qres_file *file = NULL;
     struct qres_error error;
     size_t size = 0;
@@ -451,9 +452,9 @@ static void exports_tell(void **state) {
     assert_int_equal(
         qres_file_export(file, NULL, QRES_NPY, put_size, &size, &error),
         QRES_OK);
-    assert_string_equal(told,
-                        "memory: malformed rows skipped: 1\n"
-                        "memory: text columns omitted from the array: 1\n");
+    assert_string_equal(
+        told, "memory: skipped 1 malformed row; the result is partial\n"
+              "memory: text columns omitted from the array: 1\n");
     qres_file_close(file);
 }
 

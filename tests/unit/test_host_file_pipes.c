@@ -264,6 +264,8 @@ static void grants(void **state) {
 static void counts_what_is_left_out(void **state) {
     char *text = make_table(40);
     char all[4096];
+    struct qres_options partial = {.bytes = all, .partial = 1};
+    struct qres_error error;
     struct qres_file *file;
     struct qres_counts counts;
     struct qres_selection span = {.start = "2025-06-01 00:30",
@@ -273,6 +275,13 @@ static void counts_what_is_left_out(void **state) {
     (void)state;
     (void)snprintf(all, sizeof all, "%s,40,1\nrestart,41,1\n", text);
     file = open_bytes(all, strlen(all));
+    assert_int_equal(
+        qres_file_export(file, &span, QRES_CSV, take_text, &source, &error),
+        QRES_E_DATA);
+    assert_non_null(strstr(error.text, "line 43 has an invalid timestamp"));
+    qres_file_close(file);
+    partial.size = strlen(all);
+    assert_int_equal(qres_open(&file, NULL, &partial, NULL), QRES_OK);
     assert_int_equal(
         qres_file_export(file, &span, QRES_CSV, take_text, &source, NULL),
         QRES_OK);

@@ -135,7 +135,7 @@ static const struct rows_case rows_cases[] = {
      "n\n9223372036854775807\n-9223372036854775807\n1\n",
      {0},
      "9223372036854775807|-9223372036854775807|1/"},
-    {"a row without the columns", "a,b\n1,2\nbroken\n3,4\n", {0}, "1 2|3 4/+1"},
+    {"a remark between rows", "a,b\n1,2\nbroken\n3,4\n", {0}, "1 2|3 4/"},
     {"no rows", "a,b\n", {0}, ""},
 };
 
@@ -187,13 +187,35 @@ static void gives_rows(void **state) {
         }
         show(&shown, "/");
     }
-    if (batch->left_out != 0) {
-        show(&shown, "+%" PRIu64, batch->left_out);
-    }
     assert_int_equal(error.code, QRES_OK);
     assert_string_equal(shown.text, row->rows);
     qres_rows_close(rows);
     qres_file_close(file);
+}
+
+static void refuses_malformed_rows(void **state) {
+    static const char text[] = "a,b\n1,2\n3,4\n5,6,7\n8,9\n10,11\n";
+    struct qres_options options = {.bytes = text, .size = sizeof text - 1};
+    const struct qres_batch *batch;
+    struct qres_error error;
+    struct qres_file *file;
+    struct qres_rows *rows;
+
+    (void)state;
+    for (; options.partial < 2; options.partial++) {
+        assert_int_equal(qres_open(&file, NULL, &options, NULL), QRES_OK);
+        assert_int_equal(qres_file_read(file, NULL, &rows, NULL), QRES_OK);
+        if (options.partial == 0) {
+            assert_int_equal(qres_rows_next(rows, &batch, &error), QRES_E_DATA);
+            assert_non_null(strstr(error.text, "line 4 is malformed"));
+        } else {
+            assert_int_equal(qres_rows_next(rows, &batch, NULL), QRES_OK);
+            assert_int_equal(batch->row_count, 4);
+            assert_int_equal(batch->left_out, 1);
+        }
+        qres_rows_close(rows);
+        qres_file_close(file);
+    }
 }
 
 /* ---- arrays ------------------------------------------------------------- */
@@ -231,6 +253,7 @@ int main(void) {
 
     ROWS_TABLE(&tests, has_fields, fields_cases);
     ROWS_TABLE(&tests, gives_rows, rows_cases);
+    ROWS_TEST(&tests, refuses_malformed_rows);
     ROWS_TEST(&tests, reads_npy);
     return rows_run("host_file_rows", &tests);
 }
