@@ -84,7 +84,7 @@ struct unopened_case {
 };
 
 static const struct unopened_case unopened_cases[] = {
-    {"options: later", "x", {.later = {[1] = 1}}, QRES_E_ARG},
+    {"options: later", "x", {.later = {1}}, QRES_E_ARG},
     {"nothing", NULL, {0}, QRES_E_ARG},
     {"no such file", "/nowhere/a.qres", {0}, QRES_E_FOUND},
     {"a folder", "/", {0}, QRES_E_IO},
