@@ -118,7 +118,8 @@ static enum exit_code forecast(const struct options *options, const char *state,
     const struct hourly_request request = {.state = state,
                                            .source = name,
                                            .column = options->column,
-                                           .reading = choice_of_table(options),
+                                           .reading =
+                                               choice_of_reading(options),
                                            .now_s = wall_clock_s()};
     struct fault fault = {0};
     int result = forecast_report_make(

@@ -200,8 +200,11 @@ bool table_cursor_next(struct table_cursor *cursor) {
 }
 
 bool table_cursor_next_both(struct table_cursor *a, struct table_cursor *b) {
-    return table_cursor_next(a) &&
-           (table_cursor_next(b) || b->result == QRES_OK) &&
+    bool has_rows = table_cursor_next(a);
+
+    /* A cursor reports unconverted cells when it reaches its end. */
+    return a->result == QRES_OK &&
+           (table_cursor_next(b) || b->result == QRES_OK) && has_rows &&
            check_unchanged(a, b->rows == NULL || a->count == b->count);
 }
 
