@@ -15,6 +15,7 @@ from random import Random
 from unittest import TestCase
 
 import qres
+from qres._native import ffi, lib
 
 TREE, QRES = sys.argv[1:3]
 sys.path.insert(0, str(Path(TREE, "tests", "support")))
@@ -72,6 +73,24 @@ def check_appended_key(folder):
     assert qres.open([path]).to_pandas()["batt"].count() == 1
 
 
+def check_appender(folder):
+    """Later texts continue the first, and are read from the write-ahead log."""
+    path, texts = folder / "logged.qres", [b'{"a":1}\n' * 30, b'{"a":2,"b":3}\n']
+    place = ffi.new("struct qres_appender **")
+    plan = ffi.new("struct qres_plan *", {"mode": lib.QRES_APPEND})
+    assert lib.qres_appender_open(place, bytes(path), plan, ffi.NULL, ffi.NULL) == 0
+    for text in texts:
+        assert lib.qres_appender_text(place[0], text, len(text), ffi.NULL) == 0
+        assert lib.qres_appender_sync(place[0], ffi.NULL) == 0
+    logged = qres.open(path).to_pandas()
+    assert lib.qres_appender_finish(place[0], ffi.NULL) == 0
+    lib.qres_appender_close(place[0])
+    for frame in logged, qres.open(path).to_pandas():
+        assert list(frame.iloc[-1]) == [2, 3] and frame["b"].count() == 1
+    restore = [QRES, "decompress", "-q", path, "-o", "-"]
+    assert subprocess.check_output(restore) == b"".join(texts)
+
+
 def check_several_files(folder):
     paths = [folder / "a.json", folder / "b.json"]
     paths[0].write_text(TEXTS["envelope"])
@@ -95,5 +114,6 @@ if __name__ == "__main__":
             *((name, check_form, text) for name, text in TEXTS.items()),
             ("batches of readings", check_batches),
             ("an appended key", check_appended_key, Path(scratch)),
+            ("the appender", check_appender, Path(scratch)),
             ("several files", check_several_files, Path(scratch)),
             ("a truncated array", check_truncated, Path(scratch))]))

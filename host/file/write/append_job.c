@@ -402,6 +402,7 @@ int append_job_pack(struct append_job *job, struct pack_job *next,
 
 int append_job_rows(struct append_job *job, struct pack_job *next,
                     struct pack_counts *counts, struct fault *fault) {
+    const struct source_format *source = &job->tail.source;
     struct table_head *head = &job->head;
     int result = append_job_continue(job, next, fault);
 
@@ -412,6 +413,13 @@ int append_job_rows(struct append_job *job, struct pack_job *next,
     if (result == QRES_OK) {
         result = qres_dialect_unpack(&head->dialect, job->tail.source.detail,
                                      job->tail.source.detail_size);
+    }
+    if (result == QRES_OK && source_is_json(source) &&
+        !source_is_json_array(source)) {
+        head->dialect.json_depth = source_json_depth(source);
+        next->rewrite = &head->rewrite;
+        result = qres_rewrite_unpack(&head->rewrite, source->rewrite,
+                                     source->rewrite_size);
     }
     if (result == QRES_OK) {
         result = append_encoding_follow(

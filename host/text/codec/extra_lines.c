@@ -45,7 +45,8 @@ static struct line_summary summarize(struct qres_cell line, uint8_t separator) {
         if (cell.size == 0) {
             continue;
         }
-        summary.is_rule &= cell.size > 2 && qres_cell_has_only(cell, "-=_*+|` ");
+        summary.is_rule &=
+            cell.size > 2 && qres_cell_has_only(cell, "-=_*+|` ");
         /* A letter before the label is a type of record: C,END OF REPORT. */
         if (summary.filled++ == 0 ||
             (summary.label.size == 1 && summary.label.text[0] >= 'A' &&
@@ -157,7 +158,9 @@ static enum qres_extra classify_json(struct qres_cell text, bool is_last) {
         return QRES_EXTRA_FOOTER;
     }
     if (!qres_cell_has(text, '{') && !qres_cell_has(text, '"')) {
-        return is_prose(text) ? QRES_EXTRA_WORDS : QRES_EXTRA_NONE;
+        return is_prose(text) || qres_cell_has_only(text, "[],")
+                   ? QRES_EXTRA_WORDS
+                   : QRES_EXTRA_NONE;
     }
     return is_last && json_token_value(&scanner).kind == JSON_TOKEN_END
                ? QRES_EXTRA_UNFINISHED
