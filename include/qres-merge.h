@@ -49,7 +49,7 @@ struct qres_deletion {
 /* Settings for qres_merge. Zeroed: keep all rows in their order. */
 struct qres_merge_plan {
     const char *output; /* NULL: rewrite the first input */
-    uint64_t replaces;  /* 1: `output` may exist */
+    uint64_t replaces;  /* 1: `output` may exist, and new rows may repeat */
     /* As in qres_plan. NULL: "archive", or "quick" if the first input is. */
     const char *level;
     uint64_t sorts;              /* 1: stable sort by timestamp, nulls last */
@@ -83,7 +83,7 @@ struct qres_merged {
     uint64_t size;       /* output bytes */
     /* 1: the output restores the same text as the only input. */
     uint64_t keeps_text;
-    uint64_t overridden_rows; /* new, but dropped for a later matching one */
+    uint64_t overridden_rows; /* always 0: new rows that conflict are refused */
     uint64_t changed_files;   /* written, restored or removed */
     uint64_t keeps_previous;  /* 1: QRES_UNDO_RESTORE can undo this merge */
     uint64_t later[1];        /* reserved */

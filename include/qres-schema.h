@@ -89,7 +89,8 @@ int qres_appender_logical(struct qres_appender *appender,
 
 /*
  * Writes an Arrow stream to a .qres file, from which qres_file_arrow returns
- * the same schema and values. See docs/reference/data-types.md for the types.
+ * the same schema and values, with structs and fixed-size lists flattened. See
+ * docs/reference/data-types.md for the types.
  *
  *   stream   in  record batches, or arrays of one column; always released
  *   plan     in  mode, level and max_error, without fields or a note; or NULL

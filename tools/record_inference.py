@@ -53,7 +53,7 @@ def record_file(qres: Path, text: bytes, suffix: str) -> Iterator[str]:
     first, second = "a" + suffix, "b" + suffix
     compress = ("compress", "-q", "-f", "--level", "quick", "-o", "t.qres")
     steps = {"compress": (*compress, first),
-             "append": ("append", "-q", "t.qres", second),
+             "append": ("append", "-qf", "t.qres", second),
              "join": (*compress, "--join", first, second)}
     with tempfile.TemporaryDirectory() as directory:
         Path(directory, first).write_bytes(text)

@@ -33,7 +33,7 @@
 #define WRITERS                                                                \
     (SELECTORS | KNOWN_BY(COMPRESS) | KNOWN_BY(DECOMPRESS) | KNOWN_BY(BENCH) | \
      KNOWN_BY(PACKETS) | KNOWN_BY(TRAIN) | KNOWN_BY(NEURON) | KNOWN_BY(GENE) | \
-     KNOWN_BY(STREAM) | DETECTORS | KNOWN_BY(PROOF) | KNOWN_BY(MERGE))
+     KNOWN_BY(STREAM) | DETECTORS | KNOWN_BY(PROOF))
 #define ALL ((1u << COMMAND_COUNT) - 1)
 
 #define LEVEL_CHOICES                                                          \
@@ -514,6 +514,13 @@ static const struct cli_option last_option_table[] = {
      "process the .qres files in and below each directory, except hidden files "
      "and symbolic links",
      FIELD(recursive), KNOWN_BY(VERIFY) | KNOWN_BY(INFO), 'r', OPTION_FLAG},
+    {"force", NULL, NULL,
+     "also append rows that repeat stored ones or have no usable timestamp",
+     FIELD(force), KNOWN_BY(APPEND), 'f', OPTION_FLAG},
+    {"force", NULL, NULL,
+     "overwrite OUT; also add rows to FILE that repeat stored ones or have no "
+     "usable timestamp",
+     FIELD(force), KNOWN_BY(MERGE), 'f', OPTION_FLAG},
     {"force", NULL, NULL, "overwrite existing files", FIELD(force), WRITERS,
      'f', OPTION_FLAG},
     {"force", NULL, NULL,

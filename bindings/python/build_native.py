@@ -101,14 +101,19 @@ int dataset_open_preset(struct qres_dataset **, const struct qres_dataset_plan *
                         struct qres_error *);
 void dataset_schema_narrow(struct qres_dataset *);
 int category_order_find(const uint32_t *, size_t size, uint32_t count, uint32_t *order);
-#define FRAME_ROW_NUMBER_MAX ...
 int typed_append_fit_decimal(struct qres_logical *, uint64_t kind,
                              const struct qres_logical *, const struct qres_batch *);
 int files_read_bounds(const struct qres_file *, double *bounds, struct qres_error *);
 void appender_expect_rows(struct qres_appender *, uint64_t count);
 void appender_keep_bound(struct qres_appender *, uint32_t column, double bound);
+struct file_growth;
+typedef int append_check(struct file_growth *, struct fault *);
+static append_check *const dataset_check_growth;
+void appender_check_with(struct qres_appender *, append_check *);
+struct arrow_copy { const double *bounds; append_check *check; };
 int arrow_import_copy(const char *, struct ArrowArrayStream *, const struct qres_plan *,
-                      const struct qres_options *, const double *, struct qres_error *);
+                      const struct qres_options *, const struct arrow_copy *,
+                      struct qres_error *);
 struct dataset_stamp { uint64_t size; uint32_t checksum; };
 struct dataset_member {
     void *context;
@@ -124,9 +129,6 @@ int dataset_list_groups(const struct qres_dataset *, const struct qres_selection
                         struct qres_row_group *, struct qres_statistics *,
                         uint64_t *count, struct qres_error *);
 #define DATASET_TIMES_TEXT_SIZE ...
-struct append_warnings { char timeless[...]; char overlap[...]; };
-void dataset_check_append(const char *path, const char *prior, uint64_t first_row,
-                          struct append_warnings *);
 const struct qres_field *dataset_time_field(const struct qres_file *);
 _Bool dataset_zone_is_named(const char *zone);
 _Bool dataset_zone_warning(const char *column, const char *zone, const char *start,

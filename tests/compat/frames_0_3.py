@@ -88,7 +88,7 @@ def cases(work):
 
         def grow(name=name, frame=frame):
             shutil.copyfile(stored / f"{name}.qres", work / "grown.qres")
-            qres.append(work / "grown.qres", frame)
+            qres.append(work / "grown.qres", frame, force=True)
             same(
                 qres.open(work / "grown.qres").to_pandas(),
                 pd.concat(

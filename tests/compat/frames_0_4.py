@@ -140,7 +140,7 @@ def read_and_append(name, level, work):
     path = shutil.copyfile(STORED / f"python/{name}-{level}.qres", work / "frame.qres")
     with qres.open(path) as table:
         check(table, frame)
-    qres.append(path, frame)
+    qres.append(path, frame, force=True)
     with qres.open(path) as table:
         check(table, concatenate([frame, frame]))
 

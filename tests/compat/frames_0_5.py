@@ -35,7 +35,7 @@ def quick_frame(name, work):
     path = shutil.copyfile(STORED / f"{name}-quick.qres", work / "frame.qres")
     with qres.open(path) as table:
         check(table, frame)
-    qres.append(path, frame)
+    qres.append(path, frame, force=True)
     with qres.open(path) as table:
         check(table, concatenate([frame, frame]))
 

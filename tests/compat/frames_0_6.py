@@ -38,7 +38,7 @@ WEIGHTS = {"encoder.weight": (WALK[:6] / 8).reshape(2, 3).astype("f4"),
 
 def append_to_copy(name, frame, work):
     path = shutil.copyfile(STORED / name, work / name)
-    qres.append(path, frame)
+    qres.append(path, frame, force=True)
     return path
 
 

@@ -93,7 +93,7 @@ def reports(qres, work, keys):
     gap.write_text("v,w\n" + "".join(f"{i if i != 9 else ''},1\n" for i in range(99)))
     calls = {
         "compress": [fleet, "-o", work / "c.qres"],
-        "append": [work / "a.qres", fleet],
+        "append": ["-f", work / "a.qres", fleet],
         "info": sorted(STORED.glob("*.*-1.qres")) + [STORED / "rounded.qres"],
         "verify": [STORED / "i16.npy-1.qres", STORED / "cut.qres"],
         "bench": [fleet],

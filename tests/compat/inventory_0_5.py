@@ -20,7 +20,7 @@ decompress stored/files/added.csv.qres -o added.csv
 compress --json merged.csv --level quick -o a.qres
 compress merged.csv --level 4 -o b.qres
 append a.qres added.csv
-append --json a.qres added.csv --add-columns
+append --json -f a.qres added.csv --add-columns
 merge --json a.qres b.qres --sort --unique
 merge a.qres -o b.qres
 merge none.qres

@@ -144,7 +144,14 @@ def random_edits_match_a_model(root):
             expected = list(dict.fromkeys(expected))
         if "sort" in words or "replace" in words:
             expected.sort(key=lambda row: row[0])
-        merge(root, f"a.qres b.qres c.csv --group 50 {words}")
+        line = f"-f a.qres b.qres c.csv --group 50 {words}"
+        if seed % 4 == 3 and any(
+                sum(row[0] == end for row in parts[0])
+                > sum(row[0] == end for part in parts[1:] for row in part)
+                for span in spans for end in span):
+            refused(root, f"merge {line}", 2, "has more rows")
+            continue
+        merge(root, line)
         assert text(root) == HEAD + "".join(
             f"{stamp(hour)},{v}\n" for hour, v in expected), (seed, words)
 
@@ -276,7 +283,8 @@ def doubtful_zones_delete_nothing(root):
                  "b.qres a.csv --replace", f"b.qres --delete --to {stamp(13)}+02:00"):
         refused(root, f"merge {line}", 2, "UTC offset")
     merge(root, f"a.qres --delete --to {stamp(11)}")
-    assert "count as UTC" in merge(root, "a.qres b.csv --sort")["said"]
+    refused(root, "merge a.qres b.csv --sort", 2, "UTC offset")
+    merge(root, "a.qres b.csv")
     assert {row["v"] for row in records(root)} == {11, 12, 99}
 
 
@@ -290,7 +298,7 @@ def rows_keep_their_times_or_are_refused(root):
         refused(root, f"merge {line}", 4, "another unit")
     for line in ("compress --join d/s.csv d/ms.csv -o j.qres",
                  "append d/ms.qres d/s.csv"):
-        assert b"mix units" in qres(root, line).stderr, line
+        refused(root, line, 4, "mix units")
     store(root, "days", HEAD + "20250613,1\n20250614,2\n20250615,3\n")
     for words in ("", "--delete --to 2020-01-01"):
         refused(root, f"merge d/s.qres days.csv {words}", 4, "one format")
@@ -310,9 +318,9 @@ def doubtful_columns_delete_nothing(root):
     store(root, "a", content)
     store(root, "b", content, "--time end")
     store(root, "c", content, "--time sent")
-    for inputs in ("a.qres", "c.qres b.qres"):
+    for inputs in ("a.qres", "-f c.qres b.qres"):
         refused(root, f"merge {inputs} --delete --to {stamp(5)}", 2, "with --time")
-    assert 'instead of "end"' in merge(root, "c.qres b.qres")["said"]
+    assert 'instead of "end"' in merge(root, "-f c.qres b.qres")["said"]
     assert merge(root, f"a.qres --delete --to {stamp(5)} --time end")["rows"] == 8
     content = "sent,time,v\n" + "".join(
         f"{stamp(99 + i)},{stamp(i * 7 % 12)},1\n" for i in range(12))
@@ -393,8 +401,7 @@ def an_update_replaces_only_its_rows(root):
         assert report["deleted_rows"] == 2, report
         assert text(root, "a", encoding) == head + "".join(
             rows([hour], fixed if hour in (1, 92, 96) else form) for hour in range(97))
-    said = merge(root, "a.qres b.csv --replace")["said"]
-    assert "96 rows by only 9; --update" in said, said
+    refused(root, "merge a.qres b.csv --replace", 2, "96 rows by only 9; use --update")
 
 
 def an_update_tells_sensors_apart(root):
@@ -405,7 +412,8 @@ def an_update_tells_sensors_apart(root):
         [2], "{t},x,1,6\n{t},x,NA,7\n{t},z,1,8\n"))
     store(root, "d", HEAD + rows([1, 2]) + ",1\n")
     for line, status, words in (
-            ("b.csv --replace --dry-run", 0, "--key keeps those of other sensors"),
+            ("b.csv --replace", 2, "other sensors with --key"),
+            ("b.csv c.csv --key site,n", 2, "two new rows differ"),
             ("b.csv --update", 2, "both row 5 and row 6"),
             ("b.csv --key n", 2, "both row 5 and row 7"),
             ("b.csv --key sight", 2, "unknown column"),
@@ -414,8 +422,9 @@ def an_update_tells_sensors_apart(root):
             ("d.csv --update", 4, "no valid timestamp"),
             ("--update", 2, "requires new rows")):
         refused(root, f"merge a.qres {line}", status, words)
-    said = merge(root, "a.qres b.csv c.csv --key site,time,n --sort --unique")["said"]
-    assert "dropped 1 new row" in said and "added 1 row" in said, said
+    merge(root, "a.qres b.csv --key site,n")
+    said = merge(root, "a.qres c.csv --key site,time,n --sort --unique")["said"]
+    assert "added 1 row" in said, said
     assert "".join(str(row["v"]) for row in records(root)) == "00005000600780000"
     pair = [{"time": stamp(1), "site": site, "v": 0} for site in ("Köln", "Bonn")]
     store(root, "a", "".join(json.dumps(row) + "\n" for row in pair))
@@ -445,7 +454,7 @@ def the_only_copy_keeps_its_notes(root):
                     day + day.replace("gain=1", "gain=2")):
         store(root, "a", content)
         refused(root, "merge a.qres --sort", 4, "would lose")
-        assert "dropped the" in merge(root, "a.qres --sort -fo c.qres")["said"]
+        assert merge(root, "a.qres --sort -fo c.qres")["rows"] in (30, 60)
     store(root, "b", "time,w\n" + rows(range(30, 35)))
     refused(root, "append a.qres b.csv --add-columns", 4, "would lose")
     store(root, "a", day + day)
@@ -491,7 +500,7 @@ def directories_keep_their_partition_keys(root):
     merge(root, "a.qres new")
     assert records(root)[-1]["site"] == "c" and records(root)[:40] == expected
     assert merge(root, "new --partitions none -o b.qres")["columns"] == 2
-    assert merge(root, "new/site=c/p.qres b.qres")["columns"] == 2
+    assert merge(root, "-f new/site=c/p.qres b.qres")["columns"] == 2
     refused(root, "merge h", 2, "--output")
     refused(root, "merge h b.qres --replace -o c.qres", 2, "one file")
     refused(root, "merge a.qres none/*", 3, "no matching files")
@@ -501,7 +510,7 @@ def an_output_among_its_inputs_is_not_merged_by_accident(root):
     for i in range(3):
         store(root, f"logs/{i}", HEAD + rows(range(9 * i, 9 * i + 9)))
     assert "twice" not in merge(root, "logs -o a.qres")["said"]
-    assert "overlap 27 stored rows" in merge(root, "a.qres logs")["said"]
+    refused(root, "merge a.qres logs", 4, "repeat stored ones")
     assert "read twice" in merge(root, "logs -o logs/all.qres")["said"]
     refused(root, "merge logs -fo logs/all.qres", 2, "also among")
     assert merge(root, "logs/all.qres logs --unique")["duplicate_rows"] == 27
@@ -525,10 +534,10 @@ def a_stream_gives_its_daily_files_and_logs(root):
     assert text(root) == HEAD + rows(range(35))
 
 
-def a_partial_correction_is_reported(root):
+def a_partial_correction_is_refused(root):
     store(root, "a", "time,w,v\n" + rows(range(9), "{t},1,2\n"))
     store(root, "b", HEAD + rows(range(3, 6)))
-    assert 'b.csv lacks 1 column, "w"' in merge(root, "a.qres b.csv --replace")["said"]
+    refused(root, "merge a.qres b.csv --replace", 4, 'b.csv: lacks the column "w"')
     assert "lacks" not in merge(root, "a.qres a.csv --replace")["said"]
 
 
@@ -539,7 +548,7 @@ def a_partial_update_erases_nothing(root):
     for name in ("b.csv", "misspelt.csv"):
         refused(root, f"merge -q a.qres {name} --update", 4,
                 f'{name}: lacks the column "w"')
-    assert "now null" in merge(root, "a.qres b.csv --update -o c.qres")["said"]
+    refused(root, "merge a.qres b.csv --update -o c.qres", 4, "lacks the column")
     store(root, "later", HEAD + rows([9]))
     merge(root, "a.qres later.csv --update")
     assert [row.get("w") for row in records(root)] == [1] * 9 + [None]
@@ -559,10 +568,10 @@ def inputs_without_rows_are_joined(root):
 def an_append_reports_new_row_times(root):
     store(root, "a", "time,seen\n" + rows(range(9), "{t},01/02/2026 0{h}:00\n"))
     for option, changes in (("time", False), ("seen", True), ("seen", False)):
-        said = qres(root, f"append -q a.qres a.csv --time {option}").stderr.decode()
+        said = qres(root, f"append -qf a.qres a.csv --time {option}").stderr.decode()
         assert ('take their time from "seen"' in said) == bool(said) == changes, said
     store(root, "a", HEAD + "01/02/2026,1\n")
-    done = qres(root, "append -q a.qres a.csv --time-format %m/%d/%Y")
+    done = qres(root, "append -qf a.qres a.csv --time-format %m/%d/%Y")
     assert b'instead of "time" (%d/%m/%Y)' in done.stderr, done
 
 
@@ -574,7 +583,7 @@ def an_append_refuses_another_delimiter(root):
             refused(root, "append a.qres -", 4, "delimited by",
                     input=(head + rows(range(9, 9 + count), form)).encode())
     qres(root, "append a.qres -", input=rows([9], "{t},a;b;c\n").encode())
-    qres(root, "append a.qres - --header none", input=b"a|b,1\n")
+    qres(root, "append -f a.qres - --header none", input=b"a|b,1\n")
     assert len(records(root)) == 11
 
 
@@ -608,8 +617,11 @@ def a_rewriting_append_continues_an_interrupted_one(root):
 def faults_leave_the_old_or_the_new_typed_file(root):
     store_typed(root)
     old = (root / "a.qres").read_bytes()
+    (root / "e.csv").write_text(
+        ",".join(["time", *records(root)[0].keys() - {"time"}]) + "\n"
+        + rows(range(18, 22), "{t}" + "," * (len(records(root)[0]) - 1) + "\n"))
     lines = (("append a.qres d.csv --add-columns", "had no values"),
-             ("merge a.qres b.csv --replace --unique", "replaced 2 rows"),
+             ("merge a.qres e.csv --replace --unique", "replaced 2 rows"),
              ("append a.qres b.csv --add-columns", "add 1 column"),
              ("append a.qres c.csv --join", "had no values"),
              (f"merge a.qres --delete --to {stamp(5)}", "deleted 5 rows"),
@@ -682,29 +694,23 @@ def a_terminal_keeps_a_version_and_says_so(root):
     assert not (root / ".qres-undo").exists() and (root / "a.qres").read_bytes() == new
 
 
-def a_gap_in_a_replacement_is_refused_or_reversible(root):
+def a_gap_in_a_replacement_is_refused(root):
     store(root, "a", HEAD + rows(range(2000)))
     for strays in ([-200_000], [600], [2100, 2101], range(-200_000, -199_800)):
         (root / "b.csv").write_text(HEAD + rows([*strays, *range(900, 1900)]))
         refused(root, "merge a.qres b.csv --replace", 2, "have a gap")
     (root / "b.csv").write_text(HEAD + rows([*range(500), *range(600, 999)]))
-    report = merge(root, "-q a.qres b.csv --replace")
-    assert "deleted 100 rows where" in report["warnings"][0], report
-    assert report["keeps_previous"] and "--undo" in report["said"], report
-    [warning] = merge(root, "-q a.qres b.csv --replace")["warnings"]  # the gap is empty
-    assert "erased the version" in warning, warning
+    refused(root, "merge a.qres b.csv --replace", 2, "have a gap")
+    merge(root, f"a.qres b.csv --replace --from {stamp(0)} --to {stamp(999)}")
+    assert merge(root, "a.qres b.csv --replace")["rows"] == 1900  # the gap is empty
 
 
-def lost_values_are_reported_quietly_too(root):
+def new_rows_do_not_override_each_other(root):
     store(root, "a", "time,sensor,v\n" + rows([0], "{t},a,1\n{t},b,2\n"))
     (root / "b.csv").write_text(
         "time,sensor,v\n" + rows(range(1, 6), "{t},a,1\n{t},b,2\n"))
-    report = merge(root, "-q a.qres b.csv --update")
-    assert report["overridden_rows"] == 5 and "dropped 5 new rows" in report["said"]
-    (root / "b.csv").write_text(HEAD + rows([1, 2]))
-    report = merge(root, "-q a.qres b.csv --replace")
-    assert ["qres: " + one for one in report["warnings"]] == report["said"].splitlines()
-    assert "now null" in report["said"], report
+    refused(root, "merge a.qres b.csv --update", 2, "tell them apart to --key")
+    assert merge(root, "a.qres b.csv --key sensor")["rows"] == 12
 
 
 def make_awkward_lines(draw, form):
@@ -727,7 +733,8 @@ def copied_row_groups_give_the_same_table(root):
         head, form = forms[seed % len(forms)]
         lines, cut = make_awkward_lines(draw, form), draw.choice([3000, 5000])
         store(root, "a", head + "".join(lines[:cut]).rstrip(), "--group 1500")
-        qres(root, "append a.qres - --group 1500", input="".join(lines[cut:]).encode())
+        qres(root, "append -f a.qres - --group 1500",
+             input="".join(lines[cut:]).encode())
         first = draw.choice([0, 1490, 2990, 4000, 4995])
         (root / "b.csv").write_text(head + rows(
             range(first, first + 12), form.replace("{h}", "7")), newline="")
@@ -790,9 +797,8 @@ def a_directory_changes_only_the_affected_files(root):
     report = merge(root, f"plant --delete --to {stamp(1)} --discard-previous")
     assert report["rows"] == 95, report
     assert not list(root.rglob(".qres-undo"))
-    said = merge(root, "-q plant/site=n/0.qres plant/site=n/1.qres --delete --to "
-                 + stamp(30))["said"]
-    assert "find them twice" in said, said
+    refused(root, "merge plant/site=n/0.qres plant/site=n/1.qres --delete --to "
+            + stamp(30), 2, "name the directory")
 
 
 def calendar_keys_are_checked_against_the_rows(root):
@@ -815,7 +821,7 @@ def a_row_may_not_contradict_the_calendar(root):
     refused(root, "merge d b.csv --update", 4, "timestamp gives 07")
     store(root, "d/month=06/a", HEAD + rows([0, 720]))  # by the ends of intervals
     (root / "b.csv").write_text("month," + HEAD + rows([720], "7,{t},1\n"))
-    assert "may have them too" in merge(root, "d b.csv --update")["said"]
+    refused(root, "merge d b.csv --update", 2, "covers their time")
 
 
 def a_stored_column_with_other_values_is_not_the_key(root):
@@ -829,11 +835,10 @@ def a_stored_column_with_other_values_is_not_the_key(root):
     assert text(root, "e/date=2025-06-02/part-0") == "date,v\n" + rows([25])
 
 
-def a_deletion_from_another_table_is_reported(root):
+def a_deletion_from_another_table_is_refused(root):
     store(root, "d/a", HEAD + rows(range(9)))
     store(root, "d/stations", "installed,height\n" + rows([1, 2]))
-    said = merge(root, f"-q d --delete --to {stamp(5)}")["said"]
-    assert 'stations.qres: warning: removed rows by "installed"' in said, said
+    refused(root, f"merge d --delete --to {stamp(5)}", 2, 'lose rows by "installed"')
 
 
 def parts_of_a_directory_do_not_receive_each_other(root):
@@ -848,13 +853,34 @@ def files_of_two_sensors_are_not_made_unique_silently(root):
     [warning] = merge(root, "d --unique")["warnings"]
     assert "south.qres" in warning and "would revert" in warning, warning
     store(root, "d/south", HEAD + rows([5]) + rows([6], "{t},0.25\n"))
-    assert "different sensors" in merge(root, "-q d --unique")["said"]
+    refused(root, "merge d --unique", 2, "other sensors")
     store(root, "d/south", HEAD + rows(range(9)))
-    said = merge(root, "-q d --unique")["said"]
-    assert "south.qres: warning: removed all rows" in said, said
+    refused(root, "merge d --unique", 2, "south.qres: other files repeat all its rows")
+    (root / "fix.csv").write_text(HEAD + rows(range(9), "{t},0.25\n"))
+    refused(root, "merge d fix.csv --replace", 2, "another sensor")
 
 
-def a_new_row_among_parallel_files_is_reported(root):
+def a_locked_file_of_a_directory_is_named(root):
+    store(root, "d/a", HEAD + rows(range(9)))
+    (root / "fix.csv").write_text(HEAD + rows([3], "{t},0.25\n"))
+    with (root / "d/a.qres").open("ab") as held:
+        fcntl.lockf(held, fcntl.LOCK_EX)
+        said = qres(root, "merge d fix.csv --update", 3).stderr
+    assert b"d/a.qres: file is locked" in said, said
+
+
+def a_join_keeps_an_unfinished_line(root):
+    head, form = "time,v,w\n", "{t},{h}.5,1\n"
+    for end in f"{stamp(9)},2", f'{stamp(9)},"2"', stamp(9)[:7]:
+        store(root, "a", head + rows(range(9), form) + end)
+        store(root, "b", head + rows(range(10, 19), form))
+        qres(root, "compress --join a.csv b.csv -fo c.qres")
+        assert "# " + end.replace('"', '""') in text(root, "c"), text(root, "c")
+        assert records(root, "c") == records(root, "a") + records(root, "b")
+        assert len(records(root, "c")) == 18
+
+
+def a_new_row_among_parallel_files_is_refused(root):
     head = "time,pump,v\n"
     for pump in "ab":
         store(root, f"d/{pump}", head + rows(range(9), "{t}," + pump + ",{h}\n"))
@@ -863,7 +889,7 @@ def a_new_row_among_parallel_files_is_reported(root):
     assert merge(root, "d fix.csv --key pump")["warnings"] == []
     assert "0.25" in text(root, "d/a") and "0.25" not in text(root, "d/b")
     (root / "fix.csv").write_text(head + rows([9], "{t},a,0.25\n"))
-    assert "by their time alone" in merge(root, "-q d fix.csv --key pump")["said"]
+    refused(root, "merge d fix.csv --key pump", 2, "another sensor")
 
 
 def a_merge_without_a_change_keeps_the_text(root):
@@ -933,7 +959,7 @@ CASES = (
     directories_keep_their_partition_keys,
     an_output_among_its_inputs_is_not_merged_by_accident,
     a_stream_gives_its_daily_files_and_logs,
-    a_partial_correction_is_reported,
+    a_partial_correction_is_refused,
     a_partial_update_erases_nothing,
     inputs_without_rows_are_joined,
     an_append_reports_new_row_times,
@@ -943,18 +969,20 @@ CASES = (
     faults_leave_the_old_or_the_new_table,
     a_version_is_kept_on_request_and_restored,
     a_terminal_keeps_a_version_and_says_so,
-    a_gap_in_a_replacement_is_refused_or_reversible,
-    lost_values_are_reported_quietly_too,
+    a_gap_in_a_replacement_is_refused,
+    new_rows_do_not_override_each_other,
     copied_row_groups_give_the_same_table,
     a_key_of_the_path_is_not_stored,
     a_directory_changes_only_the_affected_files,
     calendar_keys_are_checked_against_the_rows,
     a_row_may_not_contradict_the_calendar,
     a_stored_column_with_other_values_is_not_the_key,
-    a_deletion_from_another_table_is_reported,
+    a_deletion_from_another_table_is_refused,
     parts_of_a_directory_do_not_receive_each_other,
     files_of_two_sensors_are_not_made_unique_silently,
-    a_new_row_among_parallel_files_is_reported,
+    a_locked_file_of_a_directory_is_named,
+    a_join_keeps_an_unfinished_line,
+    a_new_row_among_parallel_files_is_refused,
     a_merge_without_a_change_keeps_the_text,
     the_state_of_a_recorder_is_refused,
     faults_leave_the_old_or_the_new_directory,

@@ -99,7 +99,7 @@ def try_relative(folder, rng):
     column = [f"{cell / 100:.2f}" for cell in cells]
     write_table(folder / "a.csv", [column])
     run(folder, "compress", "-q", "--max-error-rel", 0.005, "a.csv")
-    run(folder, "append", "-q", "a.qres", "a.csv")
+    run(folder, "append", "-qf", "a.qres", "a.csv")
     [found] = columns_of(run(folder, "decompress", "-q", "a.qres", "-o", "-"))
     bound = 0.005 * (float(column[9]) - float(column[0]))
     assert check(found[:len(column)], column, bound, "relative") > 0

@@ -225,7 +225,7 @@ class Trial:
             (self.folder / name).unlink()
         for index, table in enumerate(batch.tables):
             for part in range(1, len(table.parts)):
-                code, _ = self.run("append", "-q", *batch.append, *batch.shape,
+                code, _ = self.run("append", "-qf", *batch.append, *batch.shape,
                                    *prior, f"{index}.qres",
                                    f"{index}-{part}.{table.suffix}")
                 if code == 0:

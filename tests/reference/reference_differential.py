@@ -272,7 +272,7 @@ def appended_by_qres(test, first, second, wanted):
     test.compress(first)
     with open(test.path("in"), "wb") as file:
         file.write(second.content)
-    fault = test.run("append", "-q", test.path("qres"), test.path("in"),
+    fault = test.run("append", "-qf", test.path("qres"), test.path("in"),
                      *options)
     if fault:
         raise AssertionError(fault)

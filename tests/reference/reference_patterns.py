@@ -44,7 +44,7 @@ def compress_and_append(qres, options, rows, path):
     source = path.with_suffix(".csv")
     source.write_bytes(HEADER + rows)
     run(qres, "compress", "-q", "-f", *options.split(), source, "-o", path)
-    run(qres, "append", "-q", path, source)
+    run(qres, "append", "-qf", path, source)
     return HEADER + 2 * rows
 
 

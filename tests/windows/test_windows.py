@@ -419,7 +419,7 @@ def drives_and_backslashes(here):
         "\\\\server\\share\\",
     ):
         qres(here, "compress", start + "*.csv")
-        qres(here, "append", start + "t.qres", start + "t.csv")
+        qres(here, "append", "-f", start + "t.qres", start + "t.csv")
         qres(here, "merge", start + "t.qres")
         assert qres(here, "cat", start + "*.qres").stdout.count(b"\n") == 5, start
         assert names_in(here / "v1.2") == ["t.csv", "t.qres"], start
@@ -456,8 +456,8 @@ def wildcards(here):
         )
     assert qres(here, "decompress", "a*.qres", "-o", "-").stdout == TABLE
     assert qres(here, "cat", r"**\*.qres").stdout.count(b"\n") == 1 + 4 * 2
-    qres(here, "append", "a.q*", "b*.csv")
-    qres(here, "merge", "a.qres", r"*\*.qres")
+    qres(here, "append", "-f", "a.q*", "b*.csv")
+    qres(here, "merge", "-f", "a.qres", r"*\*.qres")
     qres(here, "merge", "a*.qres", "b*.qres", "-o", "merged.qres")
     assert qres(here, "cat", "merged.qres").stdout.count(b"\n") == 1 + 4 * 2
     assert (

@@ -117,29 +117,12 @@ static int add_rows(struct appending *task, const char *path,
     return result;
 }
 
-/* Settings above the header row may change in each file without a warning. */
-static void warn_of_skipped_lines(const struct appending *task) {
-    const struct qres_head_choice *choice = &task->job.head.choice;
-    const struct qres_dialect *stored = &task->job.head.dialect;
-    const struct qres_append_head *follow = &task->job.head.follow;
-
-    if (follow->strange != 0 && choice->header == 0 && choice->skip == 0 &&
-        (follow->lines > qres_dialect_lines(stored) ||
-         (stored->header && follow->strange > qres_dialect_header(stored)))) {
-        say("%s: warning: the text above the first row was not stored, and "
-            "differs from the existing header from line %u on; keep the input "
-            "if you need it",
-            task->in.name, (unsigned)follow->strange);
-    }
-}
-
 static void report(const struct appending *task,
                    const struct pack_counts *counts) {
     struct json json = {0};
     char head[TABLE_HEAD_TEXT_SIZE];
 
     table_head_describe(&task->job.head, task->in.name, head);
-    warn_of_skipped_lines(task);
     if (task->options->json) {
         json_open(&json, NULL, '{');
         json_text(&json, "file", task->file.name);
@@ -168,12 +151,7 @@ static void report(const struct appending *task,
     }
 }
 
-static void warn_of_rows(const struct appending *task, const char *path,
-                         const struct pack_counts *counts) {
-    struct append_warnings warnings;
-
-    dataset_check_append(path, task->options->prior, task->job.index.rows,
-                         &warnings);
+static void tell_new_types(const struct appending *task, const char *path) {
     for (uint32_t i = 0; i < task->attempts->retry.columns.count; i++) {
         const struct batch_schema *changed = &task->attempts->retry.columns;
 
@@ -182,18 +160,6 @@ static void warn_of_rows(const struct appending *task, const char *path,
             changed->types[i].type == QRES_LOGICAL_DECIMAL
                 ? "requires more digits for the new values"
                 : "had no values and now has another type");
-    }
-    if (warnings.timeless[0] != '\0') {
-        say("%s: warning: %s", path, warnings.timeless);
-    }
-    if (counts->repeated != 0) {
-        say("%s: warning: row %" PRIu64
-            " of %s repeats the file's last row, including its timestamp; "
-            "if that input was appended before, the file now contains "
-            "duplicate rows",
-            path, counts->repeated, task->options->operands[1]);
-    } else if (warnings.overlap[0] != '\0') {
-        say("%s: warning: %s", path, warnings.overlap);
     }
 }
 
@@ -208,6 +174,17 @@ static void warn_of_offsets(const struct appending *task, const char *path) {
         platform_stat(input, &status) == 0 && status.kind == PLATFORM_REGULAR) {
         files_check_appended_offsets(path, input, &reading);
     }
+}
+
+/* After a refusal, output_revert removes the new rows. */
+static int check_rows(struct appending *task, struct fault *fault) {
+    const struct qres_options reading = {.prior = task->options->prior};
+
+    RETURN_IF_ERROR(output_reread(&task->out, &(struct input){0}, fault));
+    return task->options->force
+               ? QRES_OK
+               : dataset_check_append(task->out.name, &reading,
+                                      task->job.index.rows, fault);
 }
 
 static int append_and_report(struct appending *task, struct fault *fault) {
@@ -230,6 +207,7 @@ static int append_and_report(struct appending *task, struct fault *fault) {
     }
     task->blamed = options->operands[1];
     RETURN_IF_ERROR(add_rows(task, task->blamed, &counts, fault));
+    RETURN_IF_ERROR(check_rows(task, fault));
     RETURN_IF_ERROR(output_commit(&task->out, fault));
     if (merge != NULL && merge_commit(merge, NULL) != QRES_OK) {
         return QRES_OK; /* task->merging has the exit code */
@@ -243,7 +221,7 @@ static int append_and_report(struct appending *task, struct fault *fault) {
     }
     report(task, &counts);
     if (!options->quiet) {
-        warn_of_rows(task, path, &counts);
+        tell_new_types(task, path);
         warn_of_offsets(task, path);
     }
     say_mended(path, &counts);

@@ -508,7 +508,15 @@ static int pack_task(struct task *task, struct fault *fault) {
     result = pack(&task->job.pack, &task->counts, fault);
     progress_bar_end(&task->progress);
     qres_threads_close(threads);
-    return result;
+    if (result != QRES_OK || task->joined == NULL || task->options->force ||
+        task->out.temporary == NULL) {
+        return result;
+    }
+    /* Without earlier rows, only the unit of Unix times is checked. */
+    RETURN_IF_ERROR(output_reread(&task->out, &(struct input){0}, fault));
+    return dataset_check_append(
+        task->out.temporary,
+        &(struct qres_options){.prior = task->options->prior}, 0, fault);
 }
 
 static void report_all(const struct task *task, const struct pack_job *job,
@@ -538,16 +546,6 @@ static void report_all(const struct task *task, const struct pack_job *job,
     say_mended(task->out.name, counts);
     if (!task->options->quiet && task->out.is_named) {
         say_dates(task->out_name, &task->prior, counts);
-    }
-    if (!task->options->quiet && task->out.is_named && task->joined != NULL) {
-        struct append_warnings warnings;
-
-        /* Without earlier rows, only the unit of Unix times is checked. */
-        dataset_check_append(task->out_name, task->options->prior, 0,
-                             &warnings);
-        if (warnings.overlap[0] != '\0') {
-            say("%s: warning: %s", task->out_name, warnings.overlap);
-        }
     }
     if (!task->options->quiet && task->out.is_named &&
         job->column_types != NULL) {

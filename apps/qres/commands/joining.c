@@ -140,24 +140,6 @@ static enum exit_code look_at_all(struct joined *joined,
     return worst;
 }
 
-static void tell_titles(const struct joined *joined) {
-    size_t count = 0;
-    const char *first = NULL;
-
-    for (size_t i = 0; i < joined->count; i++) {
-        if (joined->parts[i].is_joined && joined->parts[i].table.is_titled) {
-            first = first != NULL ? first : joined->parts[i].path;
-            count++;
-        }
-    }
-    if (count != 0) {
-        say("%s: the lines above the header row differ from those of the first "
-            "file and were dropped (%zu file%s affected); keep the input files "
-            "if you need those lines",
-            first, count, count == 1 ? "" : "s");
-    }
-}
-
 static void tell_conversions(const struct joined *joined) {
     const struct joined_part *first = NULL;
     size_t count = 0;
@@ -174,24 +156,6 @@ static void tell_conversions(const struct joined *joined) {
         say("%s: converted from %s to UTF-8 (%zu file%s converted); if the "
             "text has another encoding, specify --encoding",
             first->path, first->converted_from, count, count == 1 ? "" : "s");
-    }
-}
-
-static void warn_dropped_lines(const struct joined *joined) {
-    for (size_t i = 0; i < joined->count; i++) {
-        const struct joined_part *part = &joined->parts[i];
-
-        if (part->is_joined && part->table.is_truncated) {
-            say("%s: warning: dropped the last line, which ends in mid-row; if "
-                "the row is complete, add a line ending",
-                part->path);
-        }
-        if (part->is_joined && part->table.drops_notes) {
-            say("%s: warning: dropped lines next to a repeated header row as "
-                "titles, comments or units; keep the input file if you need "
-                "those lines",
-                part->path);
-        }
     }
 }
 
@@ -215,9 +179,7 @@ static enum exit_code settle(struct joined *joined,
             "you need time order",
             joined->early->path, joined->behind->path);
     }
-    warn_dropped_lines(joined);
     if (!options->quiet) {
-        tell_titles(joined);
         tell_conversions(joined);
         say_split_columns(&joined->table);
     }
@@ -310,7 +272,6 @@ int joining_follow(struct joined **joined, const struct options *options,
         job->head.choice.separator = separator != 0 ? separator : ',';
     }
     if (result == QRES_OK) {
-        warn_dropped_lines(*joined);
         result = joined_input(*joined, input);
         input->name = path;
     }

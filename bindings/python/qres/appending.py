@@ -2,7 +2,7 @@
 
 The library converts values for a typed table. A text table stores digits, and only
 its note says what they mean, so they are converted here: a value is converted if that
-keeps it. Otherwise the append fails, or warns where the rows are still usable.
+keeps it. Otherwise the append fails.
 """
 
 import os
@@ -15,7 +15,7 @@ from .calls import text_of
 from .casting import Array, cast_exactly
 from .column_types import fit_clock
 from .columns import Column
-from .errors import DataError, UsageError, notify
+from .errors import DataError, UsageError
 from .logical import Logical
 from .names import listed_names
 from .notes import Note
@@ -64,11 +64,12 @@ class Target:
 def check_zones(column: Column, target: Target) -> None:
     has_zone = target.field.zone is not None
     if has_zone and column.zone is None:
-        notify(f"{target.where} has a time zone, but the new timestamps have none and "
-               "are assumed to be UTC; set their zone with tz_localize")
-    elif not has_zone and column.zone is not None:
-        notify(f"{target.where} has no time zone, so the new timestamps are stored as "
-               "UTC; remove their zone with tz_localize(None) to keep local time")
+        raise UsageError(f"{target.where} has the time zone {target.field.zone}, but "
+                         "the new timestamps have none; set it with tz_localize")
+    if not has_zone and column.zone is not None:
+        raise UsageError(f"{target.where} has no time zone, but the new timestamps "
+                         "have one; remove it with tz_localize(None) for local time, "
+                         "or with tz_convert(None) for UTC")
 
 
 # ---- text tables ------------------------------------------------------------
@@ -95,22 +96,6 @@ def fit_integers(values: Array, target: Target) -> Array:
     return values.astype("f8")
 
 
-def fit_floats(values: Array, target: Target) -> Array:
-    cast = cast_exactly(values, target.dtype)
-    if cast is not None:
-        return cast.astype("f4") if cast.dtype == "f2" else cast
-    wide = target.cast(values, np.dtype("f8"))
-    with np.errstate(over="ignore"):
-        narrow = wide.astype(target.dtype)
-    overflows = np.isinf(narrow) & np.isfinite(wide)
-    if overflows.any():
-        target.reject(wide[overflows], target.dtype)
-    first = np.flatnonzero((narrow != wide) & ~np.isnan(wide))[0]
-    notify(f"{target.where} has the type {target.dtype}, so {wide[first]} is read "
-           f"back as {float(narrow[first])}; convert the new values with astype")
-    return wide
-
-
 def fit_numbers(column: Column, target: Target) -> None:
     nulls = column.nulls()
     values = np.where(nulls, column.values.dtype.type(0), column.values)
@@ -121,7 +106,8 @@ def fit_numbers(column: Column, target: Target) -> None:
     elif target.dtype.kind == "b":
         values = target.cast(values, target.dtype).view("u1")
     elif target.dtype.kind == "f":
-        values = fit_floats(values, target)
+        values = target.cast(values, target.dtype)
+        values = values.astype("f4") if values.dtype == "f2" else values
     else:
         values = fit_integers(values, target)
     column.values, column.missing = values, nulls if nulls.any() else None
@@ -177,12 +163,11 @@ def fit_column(column: Column, target: Target) -> None:
         gets = has  # as in a NumPy array of the type S
     if has == gets == "timestamps":
         check_zones(column, target)
-    if has == "strings" and gets in ("numbers", "timestamps"):
-        notify(f"{target.where} contains strings, so the new {gets} are read back as "
-               "strings; convert them with astype(str)")
-    # A text file may count seconds since 1970.
-    elif has != gets and ((has, gets, target.spec) != ("timestamps", "numbers", "")
-                          or target.file.is_typed):
+    # Text holds any number or timestamp, and may count seconds since 1970.
+    is_text = not target.file.is_typed and (
+        has == "strings" and gets in ("numbers", "timestamps")
+        or (has, gets, target.spec) == ("timestamps", "numbers", ""))
+    if has != gets and not is_text:
         raise UsageError(f"{target.where} has {has}, but the new values are "
                          f"{gets}; convert them")
     check_labels(column, target)
@@ -228,13 +213,13 @@ def takes_new_type(column: Column, target: Target) -> bool:
 
 
 def check_index(file: File, names: list[str]) -> None:
-    """Warns of absent elapsed times. The library checks timestamps."""
+    """Refuses absent elapsed times. The library checks timestamps."""
     for name in file.stored[:file.note.index] or file.arrow_index:
         place = file.places.get(name)
         if (place is not None and name not in names
                 and file.fields[place].dtype.kind == "m"):
-            notify(f"{file.path}: the new rows lack the index column {name}, which "
-                   "will be null; include it")
+            raise DataError(f"{file.path}: the new rows lack the index column {name}; "
+                            "include it")
 
 
 def repeats_path_key(column: Column, file: File) -> bool:

@@ -105,7 +105,8 @@ class Source:
     def write(self, path: PathLike, mode: int, level: Optional[str],
               bounds: Optional[str], threads: Optional[int],
               progress: Optional[Progress], memory_max: int = 0,
-              time: Optional[str] = None, is_staged: bool = False) -> None:
+              time: Optional[str] = None, is_staged: bool = False,
+              check: Any = ffi.NULL) -> None:
         """A staged file is temporary, so notices about it would only confuse."""
         calls = Calls(os.path.basename(os.fspath(path)), progress)
         plan = ffi.new("struct qres_plan *", {
@@ -114,8 +115,9 @@ class Source:
         options = calls.options(threads=threads, memory_max=memory_max, time=time)
         if is_staged:
             options.notice = ffi.NULL
+        kept = ffi.new("double[]", self.kept_bounds) if self.kept_bounds else ffi.NULL
         calls.run(lib.arrow_import_copy, calls.text(path), self.stream, plan, options,
-                  self.kept_bounds or ffi.NULL)
+                  ffi.new("struct arrow_copy *", [kept, check]))
 
 
 def source_for_copy(frame: Any) -> tuple[Source, Optional[str]]:
@@ -178,7 +180,7 @@ def keeps_order(name: str, file: File, staged: Optional[File]) -> bool:
 
 def append_directly(path: PathLike, source: Source, level: Optional[str],
                     max_error: Bound, threads: Optional[int],
-                    progress: Optional[Progress],
+                    progress: Optional[Progress], check: Any,
                     staged: Optional[File] = None) -> bool:
     """Does nothing and returns False unless a typed table matches the stream.
 
@@ -194,5 +196,5 @@ def append_directly(path: PathLike, source: Source, level: Optional[str],
             return False
         check_index(file, source.names)
         bounds = source.bounds(max_error, file)
-    source.write(path, lib.QRES_APPEND, level, bounds, threads, progress)
+    source.write(path, lib.QRES_APPEND, level, bounds, threads, progress, check=check)
     return True

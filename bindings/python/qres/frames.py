@@ -10,7 +10,6 @@ from typing import Any
 
 import numpy as np
 
-from ._native import lib
 from .arrow_dtypes import flat_series, from_arrow_dtype, is_nested
 from .attributes import Attributes, pack_attrs
 from .columns import Column
@@ -174,6 +173,14 @@ def has_row_numbers(frame: Any) -> bool:
     return frame.index.name is None and frame.index.dtype.kind == "i"
 
 
+def has_range_index(frame: Any) -> bool:
+    """Whether the index of a pandas frame or series is not data."""
+    if not (is_pandas(frame) and hasattr(frame, "iloc") and has_row_numbers(frame)):
+        return False
+    ranges = sys.modules["pandas"].RangeIndex
+    return isinstance(frame.index, ranges) or frame.index.equals(ranges(len(frame)))
+
+
 def split_axis(mapping: Any) -> tuple[dict[Any, Any], Any, Attributes]:
     """The columns of a dict, the index of its series or None, and their attributes."""
     arrays, pairs = dict(mapping.items()), []
@@ -186,9 +193,7 @@ def split_axis(mapping: Any) -> tuple[dict[Any, Any], Any, Attributes]:
         if is_xarray(values) or is_pandas(values):
             pairs += pack_attrs(getattr(values, "attrs", {}), str(name))
         one = arrays[name]
-        if not (is_pandas(one) and hasattr(one, "iloc")) or (
-                has_row_numbers(one)
-                and not (one.index > lib.FRAME_ROW_NUMBER_MAX).any()):
+        if not (is_pandas(one) and hasattr(one, "iloc")) or has_range_index(one):
             continue
         if index is not None and not index.equals(one.index):
             raise UsageError(f"column {name} has another index than earlier columns; "

@@ -8,49 +8,19 @@ from typing import Any, Optional
 
 import numpy as np
 
-from ._native import lib
 from .arrow import Producer, require
 from .arrow_writing import Source, batch_reader, is_arrow, is_polars
 from .categories import common_order
 from .errors import UsageError, notify
-from .frames import has_row_numbers, is_pandas, is_same_axis, split_axis
+from .frames import has_range_index, is_pandas, split_axis
 from .xarray_frames import flatten, is_xarray, units_of
 
 DECIMAL_DIGITS = 18  # the most that always fit into 64 bits
+UNNAMED_INDEX = "__index_level_0__"  # as pyarrow calls it
 
 
 def is_dask(frame: Any) -> bool:
     return hasattr(type(frame), "map_partitions") and hasattr(type(frame), "nlargest")
-
-
-class DroppedIndex:
-    """The unnamed integer indexes of streams and dicts, which are not stored."""
-
-    def __init__(self) -> None:
-        self.row_count = 0  # of the earlier frames
-        self.shifts: set[Optional[int]] = set()  # from the positions; None: uneven
-
-    def add(self, frame: Any, is_streamed: bool) -> None:
-        columns = list(frame.values()) if isinstance(frame, dict) else []
-        last = None
-        for one in columns or [frame] * is_streamed:
-            if not (is_pandas(one) and hasattr(one, "iloc") and len(one)
-                    and has_row_numbers(one)) or one.index.equals(last):
-                continue
-            last = index = one.index
-            positions = sys.modules["pandas"].RangeIndex(len(index))
-            if (index.equals(positions)
-                    or not is_streamed and (index > lib.FRAME_ROW_NUMBER_MAX).any()
-                    or any(is_same_axis(index, column) for column in columns)):
-                continue
-            is_even = not index.hasnans and (index - index[0]).equals(positions)
-            self.shifts.add(int(index[0]) - self.row_count if is_even else None)
-
-    def report(self, stored_count: int = 0) -> None:
-        """Call it once the rows are stored, because a notice may be raised."""
-        if self.shifts - {0, stored_count}:
-            notify("dropped the unnamed index of the new rows; to keep it, name it "
-                   "with rename_axis, or else use reset_index(drop=True)")
 
 
 def with_units(table: Any, units: dict[str, str]) -> Any:
@@ -59,7 +29,8 @@ def with_units(table: Any, units: dict[str, str]) -> Any:
         for one in table.schema], table.schema.metadata))
 
 
-def to_table(frame: Any) -> Any:
+def to_table(frame: Any, has_index: bool = False) -> Any:
+    """With `has_index`, earlier frames have stored an unnamed index."""
     pyarrow = require("pyarrow")
     if is_xarray(frame):
         frame, pairs = flatten(frame)
@@ -74,8 +45,9 @@ def to_table(frame: Any) -> Any:
                 key: getattr(one, "array", one) for key, one in arrays.items()}, index)
             return with_units(to_table(frame), units_of(pairs))
     if is_pandas(frame):
-        return pyarrow.Table.from_pandas(frame.to_frame() if frame.ndim == 1 else frame,
-                                         preserve_index=not has_row_numbers(frame))
+        return pyarrow.Table.from_pandas(
+            frame.to_frame() if frame.ndim == 1 else frame,
+            preserve_index=has_index or not has_range_index(frame))
     if is_polars(frame) and hasattr(frame, "collect"):
         frame = frame.collect()
     if not (hasattr(type(frame), "__arrow_c_stream__") or isinstance(frame, dict)):
@@ -131,6 +103,9 @@ def file_schema(first: Any) -> Any:
 
 
 def fit_table(table: Any, schema: Any) -> Any:
+    if UNNAMED_INDEX in set(table.column_names) - set(schema.names):
+        raise ValueError("it has an unnamed index, but earlier frames have none; drop "
+                         "it with reset_index(drop=True), or name it in all frames")
     if sorted(table.column_names) != sorted(schema.names):
         raise ValueError(f"expected the columns {', '.join(schema.names)}, but got "
                          + ", ".join(table.column_names))
@@ -144,21 +119,20 @@ def fit_table(table: Any, schema: Any) -> Any:
                                     schema=schema)
 
 
-def uniform_tables(frames: Iterable[Any], index: DroppedIndex) -> Iterator[Any]:
+def uniform_tables(frames: Iterable[Any]) -> Iterator[Any]:
     """At least one Arrow table. The first frame with rows decides the schema."""
-    schema = table = None
+    schema: Any = None
+    table = None
     orders: dict[str, list[list[Any]]] = {}
     for number, frame in enumerate(frames, 1):
         try:
-            table = to_table(frame)
+            table = to_table(frame, bool(schema) and UNNAMED_INDEX in schema.names)
             if not table.num_rows:
                 continue
             schema = schema or file_schema(table.schema)
             table = fit_table(table, schema)
         except (TypeError, ValueError, NotImplementedError) as error:
             raise UsageError(f"frame {number} of the stream: {error}") from error
-        index.add(frame, is_streamed=True)
-        index.row_count += table.num_rows
         for name, column in zip(table.column_names, table.columns):
             if getattr(column.type, "ordered", False):
                 listed = column.chunk(0).dictionary.to_pylist()
@@ -173,8 +147,7 @@ def uniform_tables(frames: Iterable[Any], index: DroppedIndex) -> Iterator[Any]:
         yield table
 
 
-def as_stream(frame: Any,
-              index: DroppedIndex) -> contextlib.AbstractContextManager[Any]:
+def as_stream(frame: Any) -> contextlib.AbstractContextManager[Any]:
     """Yields a stream that computes the rows on demand; other frames are unchanged."""
     if is_polars(frame) and hasattr(frame, "collect"):
         return contextlib.nullcontext(
@@ -183,9 +156,8 @@ def as_stream(frame: Any,
     if is_dask(frame):
         frame = (partition.compute() for partition in frame.to_delayed())
     if is_arrow(frame) or not isinstance(frame, Iterator):
-        index.add(frame, is_streamed=False)
         return contextlib.nullcontext(frame)
-    tables = uniform_tables(frame, index)
+    tables = uniform_tables(frame)
     first = next(tables)
     return batch_reader(first.schema, itertools.chain.from_iterable(
         table.to_batches() for table in itertools.chain([first], tables)))

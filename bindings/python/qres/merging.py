@@ -33,7 +33,7 @@ class Merged:
         time_column: The timestamp columns that selected the rows to remove, or None.
         first_deleted: The earliest timestamp of the removed rows in ISO 8601, or None.
         last_deleted: Their latest timestamp.
-        overridden_rows: New rows that `update` dropped for a later matching one.
+        overridden_rows: Always 0, because `update` refuses new rows that conflict.
         changed_files: Files that were written, restored or removed.
         keeps_previous: Whether `merge(path, undo=True)` can undo this merge.
     """
@@ -210,7 +210,8 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
         key: The columns that identify a row besides its timestamp. Implies `update`.
         dry_run: Whether to compute the result without changing any file.
         level: Compression level, as for `write`. `"quick"` is kept by default.
-        replace: Whether to overwrite an existing `output`.
+        replace: Whether to overwrite an existing `output`, and to add rows to `path`
+            that `append` accepts only with `force`.
         time: The timestamp column, as for `open`. The result stores it.
         time_format: The timestamp format, as for `open`. The result stores it.
         header: The header line of text inputs, as for `open`.
@@ -247,6 +248,7 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
                     lib.QRES_PARTITIONS_ALL if hive_partitioning else
                     lib.QRES_PARTITIONS_NONE)
     calls = Calls(os.path.basename(display_name(os.fspath(path))), progress)
+    calls.aliases["--force"] = "replace=True"
     deletion = ffi.new("struct qres_deletion *")
     plan = ffi.new("struct qres_merge_plan *", {
         "replaces": bool(replace), "partitioning": partitioning,

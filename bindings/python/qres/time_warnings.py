@@ -1,24 +1,14 @@
-"""time_warnings.py: warnings about appended timestamps and about time ranges.
+"""time_warnings.py: warnings about time ranges.
 
 The library decides (host/file/dataset/file_dataset.h).
 """
 
-import os
 from typing import Optional
 
 from ._native import ffi, lib
 from .calls import text_of
 from .errors import notify
 from .fields import Field
-from .listing import PathLike
-
-
-def check_appended(path: PathLike, name: str, first_row: int) -> None:
-    """Warns if the rows from that one on lack timestamps or overlap earlier ones."""
-    found = ffi.new("struct append_warnings *")
-    lib.dataset_check_append(os.fsencode(path), ffi.NULL, first_row, found)
-    for text in filter(None, map(text_of, (found.timeless, found.overlap))):
-        notify(f"{name}: {text}")
 
 
 def check_range(path: str, field: Optional[Field], start: Optional[str],

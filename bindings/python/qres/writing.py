@@ -1,10 +1,7 @@
 """writing.py: frames into .qres files."""
 
 import os
-from collections.abc import Iterator, Mapping
 from typing import Any, Optional
-
-import numpy as np
 
 from ._native import ffi, lib
 from .appending import fit_columns, repeats_path_key
@@ -14,10 +11,10 @@ from .bounds import Bound, bound_text
 from .calls import Calls, Progress
 from .columns import Column, Lent
 from .errors import DataError, FileError, QresError, UsageError, notify
-from .frames import columns_of, is_pandas, split_axis
-from .lazy_frames import DroppedIndex, as_stream
+from .frames import columns_of, has_range_index
+from .lazy_frames import as_stream
 from .listing import PathLike, is_absent, scratch_directory
-from .names import listed_names, stored_names
+from .names import listed_names
 from .notes import Note
 from .retyping import NewTypes, changed_copy, describe_types
 from .row_times import check_same_time, report_lost_offsets, time_for_copy
@@ -25,8 +22,6 @@ from .sources import display_name
 from .table_files import File, append_target
 from .tables import Rows, Table
 from .targets import StorageOptions, Target, local_output
-from .time_warnings import check_appended
-from .xarray_frames import is_xarray
 
 BATCH = 1 << 16  # rows; a multiple of 8
 
@@ -42,8 +37,8 @@ def plan_write(columns: list[Column], note: Note, max_error: Bound) -> Optional[
         {column.name: column.dtype for column in columns}, True)
 
 
-def plan_append(path: PathLike, columns: list[Column], note: Note,
-                max_error: Bound, add_columns: bool) -> tuple[Optional[str], NewTypes]:
+def plan_append(path: PathLike, columns: list[Column], note: Note, max_error: Bound,
+                add_columns: bool, is_range: bool) -> tuple[Optional[str], NewTypes]:
     """Converts the columns to those of the file. Returns the bounds and new types."""
     try:
         file = File(path, None, None, {"only_qres": True}).look()
@@ -54,22 +49,20 @@ def plan_append(path: PathLike, columns: list[Column], note: Note,
         dtypes, retyped = fit_columns(columns, note, file)
         columns[:] = [one for one in columns
                       if not (add_columns and repeats_path_key(one, file))] or columns
-        first, loses_index = columns[0], False
         if (note.has_unnamed_index() and len(columns) > 1
-                and first.name not in file.stored and first.dtype == "i8"
-                and first.categories is None
-                and (np.abs(first.values) <= lib.FRAME_ROW_NUMBER_MAX).all()):
-            del columns[0]  # row numbers
-            starts = first.values - np.arange(len(first.values))
-            loses_index = bool(starts.any() and (starts != file.row_count).any())
+                and columns[0].name not in file.stored and columns[0].dtype == "i8"):
+            numbers = range(file.row_count, file.row_count + len(columns[0].values))
+            if is_range or (columns[0].values == numbers).all():
+                del columns[0]
+            elif not add_columns:
+                raise DataError(
+                    f"{file.path}: the new rows have an unnamed index, but the file "
+                    "has none; drop it with reset_index(drop=True), or store it with "
+                    "add_columns=True")
         added = {column.name: column.dtype for column in columns
                  if add_columns and column.name not in file.stored}
         places = {name: i for i, name in enumerate(added, len(file.stored))}
         types = describe_types(file, columns, retyped, note.attrs)
-        if loses_index:
-            types.warnings.append(
-                f"{file.path}: dropped the unnamed index of the new rows, because the "
-                "file has none; to keep it, name it and pass add_columns=True")
         types.adds_columns = bool(added)
         types.places = file.places | places
         return bound_text(max_error, columns, [*file.stored, *added],
@@ -89,6 +82,7 @@ class Plan:
             field.zone = calls.text(column.zone)
             field.unit = calls.text(column.unit and column.unit.encode())
         self.kept_bounds: dict[int, float] = {}  # by place in the file
+        self.check = ffi.NULL
         self.plan = ffi.new("struct qres_plan *",
                             {"fields": self.fields,
                              "field_count": len(columns)})
@@ -97,7 +91,7 @@ class Plan:
 def put_arrow(path: PathLike, frame: Any, mode: int, level: Optional[str],
               max_error: Bound, threads: Optional[int],
               progress: Optional[Progress], add_columns: bool,
-              time: Optional[str]) -> None:
+              time: Optional[str], check: Any) -> None:
     """Rows that appending.py must convert or check pass through a temporary file."""
     if mode != lib.QRES_APPEND:
         source, listed_time = source_for_copy(frame)
@@ -105,7 +99,7 @@ def put_arrow(path: PathLike, frame: Any, mode: int, level: Optional[str],
                      time=listed_time if time is None else time)
         return
     source = Source(frame)
-    if append_directly(path, source, level, max_error, threads, progress):
+    if append_directly(path, source, level, max_error, threads, progress, check):
         return
     with scratch_directory() as directory:
         staged = os.path.join(directory, "rows.qres")
@@ -118,19 +112,19 @@ def put_arrow(path: PathLike, frame: Any, mode: int, level: Optional[str],
         file = File(staged, None, None, {"threads": threads})
         rows = Table([file]).read()
         if any(one.is_dictionary for one in source.fields) and append_directly(
-                path, Source(rows), level, max_error, threads, progress, file):
+                path, Source(rows), level, max_error, threads, progress, check, file):
             return
         put(path, rows.to_pandas() if source.index else rows, mode, level, max_error,
-            threads, progress, add_columns)
+            threads, progress, add_columns, check=check)
 
 
 def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
         max_error: Bound, threads: Optional[int],
         progress: Optional[Progress], add_columns: bool = False,
-        time: Optional[str] = None) -> None:
+        time: Optional[str] = None, check: Any = ffi.NULL) -> None:
     if is_arrow(frame):
         put_arrow(path, frame, mode, level, max_error, threads, progress, add_columns,
-                  time)
+                  time, check)
         return
     if isinstance(frame, Table):
         frame = frame.read()
@@ -147,12 +141,13 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
                          + " rows")
     for column in columns[:note.index]:
         column.is_exact = True
-    bounds, types = (plan_append(path, columns, note, max_error, add_columns)
+    bounds, types = (plan_append(path, columns, note, max_error, add_columns,
+                                 has_range_index(frame))
                      if mode == lib.QRES_APPEND and max(rows) else
                      (plan_write(columns, note, max_error), NewTypes()))
     calls = Calls(os.path.basename(os.fspath(path)), progress)
     plan = Plan(calls, columns)
-    plan.plan.mode = mode
+    plan.plan.mode, plan.check = mode, check
     plan.kept_bounds = {types.places.get(one.name, i): one.bound
                         for i, one in enumerate(columns)
                         if one.bound and (types.places or mode != lib.QRES_APPEND)}
@@ -220,6 +215,7 @@ def push(path: PathLike, calls: Calls, plan: Plan, columns: list[Column],
         declare_types(calls, appender, columns)
         for number, bound in plan.kept_bounds.items():
             lib.appender_keep_bound(appender, number, bound)
+        lib.appender_check_with(appender, plan.check)
         lib.appender_expect_rows(appender, rows)
         for begin in range(0, rows, batch):
             end = min(begin + batch, rows)
@@ -267,12 +263,10 @@ def write(path: Target, frame: Any, *, max_error: Bound = None,
         FileError: The file cannot be written.
         DataError: A row exceeds the size limit.
     """
-    index = DroppedIndex()
     with local_output(path, storage_options, replace=replace) as local, as_stream(
-            frame, index) as rows:
+            frame) as rows:
         put(local, rows, lib.QRES_REPLACE if replace else lib.QRES_NEW, level,
             max_error, threads, progress, time=time)
-    index.report()
 
 
 def sink_polars(frame: Any, path: Target, **options: Any) -> None:
@@ -318,37 +312,11 @@ def is_placeholder(path: PathLike, frame: Any) -> bool:
                 and {one.name for one in fields} == set(map(str, names)))
 
 
-def without_new_index(path: PathLike, frame: Any, dropped: set[str]) -> Any:
-    """Release 0.5 stored a dict of series without their index; such files lack it."""
-    if is_arrow(frame) or is_pandas(frame) or is_xarray(frame):
-        return frame
-    if isinstance(frame, Iterator):
-        return (without_new_index(path, one, dropped) for one in frame)
-    if not isinstance(frame, Mapping) or isinstance(frame, (Rows, Table)):
-        return frame
-    arrays, index, _ = split_axis(frame)
-    if index is None or not os.path.exists(path) or (
-            not count_rows(path) and is_placeholder(path, frame)):
-        return frame
-    names = stored_names([*index.names, *arrays], index.nlevels)
-    added = set(names) - set(stored_names(arrays))
-    with append_target(path) as file:
-        if file is None or file.look().note.index or file.arrow_index or any(
-                name.lower() == own.strip().lower()
-                for name in added for own in file.stored):
-            return frame
-    dropped.update(names[:index.nlevels])
-    for key, values in arrays.items():
-        if hasattr(values, "iloc"):
-            arrays[key] = values.reset_index(drop=True)
-            arrays[key].attrs = frame[key].attrs
-    return arrays
-
-
 def append(path: PathLike, frame: Any, *, add_columns: bool = False,
            max_error: Bound = None, level: Optional[str] = None,
            threads: Optional[int] = None, progress: Optional[Progress] = None,
-           storage_options: StorageOptions = None, time: Optional[str] = None) -> None:
+           storage_options: StorageOptions = None, time: Optional[str] = None,
+           force: bool = False) -> None:
     """Appends rows to a .qres file, creating the file if it does not exist.
 
     Either all rows are appended or none. Columns are matched by name, and values are
@@ -357,10 +325,6 @@ def append(path: PathLike, frame: Any, *, add_columns: bool = False,
     and a column of objects records its first kind of null, such as `pandas.NA`. For
     these changes, and for new ordered categories or new keys in `attrs`,
     the file is rewritten atomically.
-
-    If the new rows lack timestamps, or stored rows lie within their time range, they
-    are appended, and a `Notice` follows. If the file has no index, a dict of series is
-    appended without its index, also with a `Notice`, unless `add_columns` is set.
 
     Args:
         path: The file to append to. A URL is downloaded and uploaded whole.
@@ -378,32 +342,25 @@ def append(path: PathLike, frame: Any, *, add_columns: bool = False,
         storage_options: Options of the fsspec file system, such as credentials.
         time: The timestamp column of a new file, as for `write`. An existing file must
             already use it.
+        force: Whether to append rows that repeat stored ones or have no usable
+            timestamp, instead of failing.
 
     Raises:
         UsageError: An argument is invalid, or a value does not fit the type of its
             column.
-        DataError: The file is corrupt, or the new rows do not match its columns.
+        DataError: The file is corrupt, or the new rows do not match its columns, repeat
+            stored rows or lack timestamps.
         FileError: The file cannot be written or is locked by another process.
     """
-    dropped: set[str] = set()
-    index = DroppedIndex()
     with local_output(path, storage_options, appends=True) as local, as_stream(
-            frame if add_columns else without_new_index(local, frame, dropped),
-            index) as rows:
+            frame) as rows:
         name = display_name(os.fsdecode(path))
         is_new = not os.path.exists(local) and is_absent(local)
-        stored = 0 if is_new else count_rows(local)
-        if is_new or not stored and is_placeholder(local, rows):
+        if is_new or not count_rows(local) and is_placeholder(local, rows):
             put(local, rows, lib.QRES_NEW if is_new else lib.QRES_REPLACE, level,
                 max_error, threads, progress, time=time)
         else:
             check_same_time(local, name, time)
             report_truncation(local)
             put(local, rows, lib.QRES_APPEND, level, max_error, threads, progress,
-                add_columns)
-            check_appended(local, name, stored)
-    index.report(stored)
-    if dropped:
-        notify(f"{name}: appended the series without their index "
-               f"({', '.join(sorted(dropped))}), which the file lacks; to store it, "
-               "pass add_columns=True")
+                add_columns, check=ffi.NULL if force else lib.dataset_check_growth)

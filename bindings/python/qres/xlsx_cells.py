@@ -88,7 +88,6 @@ class Workbook:
         from openpyxl.xml.constants import SHARED_STRINGS
         self.name, self.scratch = name, scratch
         self.offsets = array.array("q", [0])
-        self.rounded = 0  # times that were finer than a millisecond
         self.shared_string = functools.lru_cache(4096)(self.load_string)
         with self.reading(), warnings.catch_warnings():
             warnings.simplefilter("ignore")  # about features that are not needed here
@@ -158,11 +157,11 @@ class Workbook:
         return str(self.scratch.read(end - start), "utf-8")
 
     def from_serial(self, days: float, kind: str) -> Any:
-        """A number in a date or time format. Excel's resolution is a millisecond."""
+        """A number in a date or time format. A smaller rest than ROUNDING_MS is noise."""
         if not abs(days) < SERIAL_MAX - 1462 * (self.epoch.year == 1904) - 1e-8:
             return days
-        count = round(days * DAY_MS)
-        self.rounded += abs(days * DAY_MS - count) > ROUNDING_MS
+        exact = days * DAY_MS
+        count = round(exact, 0 if abs(exact - round(exact)) <= ROUNDING_MS else 3)
         span = timedelta(milliseconds=count)
         if kind != "duration" and 0 <= count < DAY_MS and (
                 kind == "time" or self.epoch.year != 1904):

@@ -8,7 +8,6 @@ that a sheet follows the same rules as a CSV file.
 import bisect
 import contextlib
 import csv
-import functools
 import io
 import itertools
 import os
@@ -21,8 +20,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import date, datetime, time, timedelta
 from typing import IO, Any, Optional, Union
-
-import numpy as np
 
 from ._native import ffi, lib
 from .arrow import require
@@ -59,53 +56,41 @@ def sample_text(value: Any) -> str:
 
 
 @dataclass
-class Tally:
-    """A number of cells, and the first of them."""
-
-    count: int = 0
-    first: str = ""
-
-    def add(self, column: int, row: int, value: Any) -> None:
-        if not self.count:
-            from openpyxl.utils import get_column_letter
-            self.first = f"{get_column_letter(column)}{row}" + (
-                f' ("{cell_text(value)[:40] or value}")' if value != "" else "")
-        self.count += 1
-
-
-@dataclass
 class SheetColumn:
     number: int
     name: str = ""
     unit: Optional[str] = None
-    types: dict[type, Tally] = field(default_factory=dict)
+    types: set[type] = field(default_factory=set)
     has_non_finite: bool = False
-    errors: Tally = field(default_factory=Tally)
-    formulas: Tally = field(default_factory=Tally)  # without a saved result
+    has_errors: bool = False
+    unit_of_time: str = "ms"
+    formula_row: int = 0  # the first without a saved result
     arrow_type: Any = None  # None: not yet decided
     is_parsed: bool = False  # its values come from the text reader
 
     def count(self, row: int, value: Any) -> None:
         kind = type(value)
         if kind is Unreadable:
-            (self.errors if value else self.formulas).add(self.number, row, value)
+            self.has_errors = True
+            self.formula_row = self.formula_row or (0 if value else row)
         elif kind is str and value in NON_FINITE:
             self.has_non_finite = True
         elif not is_blank(value):
-            if kind not in self.types:
-                self.types[kind] = Tally()
-            self.types[kind].add(self.number, row, value)
+            self.types.add(kind)
+            if getattr(value, "microsecond", getattr(value, "microseconds", 0)) % 1000:
+                self.unit_of_time = "us"
 
     def native_type(self) -> Any:
         """The Arrow type if the cells agree on one that is not text."""
         pyarrow = require("pyarrow")
-        found = set(self.types) | ({float} if self.has_non_finite else set())
+        found = self.types | ({float} if self.has_non_finite else set())
+        unit = self.unit_of_time
         return next((kind for allowed, kind in (
             (set(), pyarrow.float64()), ({int}, pyarrow.int64()),
             (NUMBERS, pyarrow.float64()), ({bool}, pyarrow.bool_()),
-            ({date}, pyarrow.date32()), ({date, datetime}, pyarrow.timestamp("ms")),
-            ({time}, pyarrow.time32("ms")), ({time, timedelta}, pyarrow.duration("ms")))
-            if found <= allowed), None)
+            ({date}, pyarrow.date32()), ({date, datetime}, pyarrow.timestamp(unit)),
+            ({time}, (pyarrow.time32 if unit == "ms" else pyarrow.time64)(unit)),
+            ({time, timedelta}, pyarrow.duration(unit))) if found <= allowed), None)
 
     def array(self, rows: list[Row]) -> Any:
         pyarrow = require("pyarrow")
@@ -113,8 +98,8 @@ class SheetColumn:
         if self.arrow_type == pyarrow.string():
             return pyarrow.array([None if one is None or type(one) is Unreadable else
                                   cell_text(one) for one in values], self.arrow_type)
-        convert = {"double": float, "timestamp[ms]": as_datetime,
-                   "duration[ms]": as_duration}.get(str(self.arrow_type))
+        convert = {"double": float, "timestamp": as_datetime,
+                   "duration": as_duration}.get(str(self.arrow_type).partition("[")[0])
         return pyarrow.array([None if type(one) is Unreadable or is_blank(one) else
                               convert(one) if convert else one for one in values],
                              self.arrow_type)
@@ -145,17 +130,14 @@ def choose_sheet(book: Workbook, wanted: Union[str, int, None]) -> Sheet:
                              f"sheets: {listed(book.sheets)}")
         return found[-1] if isinstance(wanted, int) else found[0]
     filled = [sheet for sheet in book.sheets if next(book.rows(sheet), None)]
-    visible = [sheet for sheet in filled if not sheet.is_hidden] or filled
-    if not visible:
+    if not filled:
         raise DataError(f"{book.name}: no sheet contains data; check the file")
-    if len(visible) > 1:
+    if len(filled) > 1:
+        hidden = [sheet for sheet in filled if sheet.is_hidden]
         raise UsageError(f"{book.name}: {len(filled)} sheets contain data: "
-                         f"{listed(filled)}; convert each of them with sheet=")
-    hidden = [sheet for sheet in filled if sheet is not visible[0]]
-    if hidden:
-        notify(f"{book.name}: hidden sheets are not converted: {listed(hidden)}; "
-               "select one with sheet=")
-    return visible[0]
+                         f"{listed(filled)}{f' ({len(hidden)} hidden)' * bool(hidden)}"
+                         "; convert each of them with sheet=")
+    return filled[0]
 
 
 # ---- the table --------------------------------------------------------------
@@ -227,7 +209,7 @@ class SheetTable:
                              self.hints.get("skip", 0) + 1)
         self.header = None if header is None else head[header][1]
         if header is None and "header" not in self.hints:
-            self.doubt_first_row(head[first:first + 2])
+            self.check_first_row(head[first:first + 2])
         self.preamble = "".join(
             "\t".join(map(cell_text, cells.values())) + "\n"
             for i, (_, cells) in enumerate(head[:first]) if i != header)
@@ -245,13 +227,13 @@ class SheetTable:
             columns[column] = SheetColumn(column, name, unit or None)
         return columns
 
-    def doubt_first_row(self, rows: list[Row]) -> None:
-        """Names that are numbers, or names above text, look like data."""
+    def check_first_row(self, rows: list[Row]) -> None:
+        """Names that are numbers look like data, even beside other names."""
         texts = [{column for column, value in cells.items() if type(value) in STRINGS}
                  for _, cells in rows]
-        if texts and (len(texts[0]) == len(rows[0][1]) or texts[0] - texts[-1]):
-            notify(f"{self.name}: no header row was found, so row {rows[0][0]} is "
-                   "data; if it contains the names, give its number as header=")
+        if texts and texts[0] & set(rows[-1][1]) - texts[-1]:
+            raise UsageError(f"{self.name}: row {rows[0][0]} may be names or data; "
+                             "give its number or none as header=")
 
     def survey(self, wanted: Optional[Sequence[str]]) -> None:
         """Finds the columns, their names and the types of their cells."""
@@ -263,8 +245,7 @@ class SheetTable:
                         columns[number] = SheetColumn(number)
                     columns[number].count(row, value)
         found = [one for _, one in sorted(columns.items())
-                 if one.name or one.types or one.has_non_finite or one.errors.count
-                 or one.formulas.count]
+                 if one.name or one.types or one.has_non_finite or one.has_errors]
         if not found:
             raise UsageError(f"{self.name}: no rows remain; check skip=")
         names = make_unique([one.name or None for one in found],
@@ -276,7 +257,13 @@ class SheetTable:
         if self.hints.get("time") not in names:
             find_columns(self.name, names, self.time_names())
         self.columns = [found[i] for i in find_columns(self.name, names, wanted)]
-        self.has_numbers = any(NUMBERS & set(one.types) for one in found)
+        self.has_numbers = any(NUMBERS & one.types for one in found)
+        for column in self.columns:
+            if column.formula_row:
+                raise DataError(
+                    f'{self.name}: column "{column.name}": the formula in row '
+                    f"{column.formula_row} has no saved result; save the workbook in a "
+                    "spreadsheet program, or select other columns with columns=")
 
     def time_names(self) -> list[str]:
         return str(self.hints["time"]).split(",") if "time" in self.hints else []
@@ -287,16 +274,11 @@ class SheetTable:
         undecided = [one for one in self.columns if one.arrow_type is None]
         for column in undecided:
             column.arrow_type = pyarrow.string()
-        tried = [one for one in undecided if set(one.types) != {Verbatim}]
+        tried = [one for one in undecided if one.types != {Verbatim}]
         if tried:
             self.parsed = self.open_text(path, tried)
-        for column in undecided:
-            if column in tried:
-                self.adopt(column)
-            if not column.is_parsed and not set(column.types) <= STRINGS:
-                rare = min(column.types.values(), key=lambda tally: tally.count)
-                notify(f'{self.name}: column "{column.name}" mixes types of cells, '
-                       f"such as {rare.first}, and is converted as text")
+        for column in tried:
+            self.adopt(column)
 
     def open_text(self, path: str, columns: list[SheetColumn]) -> Table:
         with open(path, "w", encoding="utf-8", newline="") as file:
@@ -351,11 +333,11 @@ class SheetTable:
         assert self.parsed is not None
         found = self.parsed.fields[self.parsed.names.index(f"c{column.number}")]
         is_time = found.dtype.kind == "M"
-        natives = set(column.types) - STRINGS
+        natives = column.types - STRINGS
         if not (natives <= {date, datetime} if is_time else found.dtype.kind in "iuf"
                 and natives <= NUMBERS and (natives or not self.has_numbers)):
             return
-        lost, kept = Tally(), 0
+        kept = 0
         with self.renamed(self.parsed.paths[0], self.columns):
             for rows, place in self.parsed_chunks():
                 array = self.parsed_array(column, place)
@@ -364,32 +346,13 @@ class SheetTable:
                 if len(values) != len(rows):
                     return
                 kept += len(array) - array.null_count
-                for (row, cells), value in zip(rows, values):
-                    cell = cells.get(column.number)
-                    if type(cell) in STRINGS and value is None:
-                        if not means_null(sample_text(cell).strip()):
-                            lost.add(column.number, row, cell)
-                    elif not agrees(cell, value, "time" in self.hints):
+                for (_, cells), value in zip(rows, values):
+                    if not agrees(cells.get(column.number), value,
+                                  "time" in self.hints):
                         return
-        if not kept or lost.count and not natives:
-            return
-        column.arrow_type, column.is_parsed = array.type, True
-        column.unit = column.unit or found.unit
-        if lost.count:
-            notify(f'{self.name}: column "{column.name}": {lost.count} text cell(s), '
-                   f"such as {lost.first}, are converted to null; to keep them, name "
-                   "the column in text=")
-
-    def report_nulls(self) -> None:
-        for column in self.columns:
-            where = f'{self.name}: column "{column.name}"'
-            if column.errors.count:
-                notify(f"{where}: {column.errors.count} error cell(s), such as "
-                       f"{column.errors.first}, are converted to null")
-            if column.formulas.count:
-                notify(f"{where}: {column.formulas.count} formula(s) without a saved "
-                       f"result, such as {column.formulas.first}, are converted to "
-                       "null; open the workbook in a spreadsheet program and save it")
+        if kept:
+            column.arrow_type, column.is_parsed = array.type, True
+            column.unit = column.unit or found.unit
 
     def stream(self) -> Stream:
         pyarrow = require("pyarrow")
@@ -410,24 +373,14 @@ class SheetTable:
         return Stream(self.name, schema, batches)
 
 
-@functools.lru_cache(1024)
-def means_null(word: str) -> bool:
-    """Whether the text reader takes the word, such as NA, for a missing number."""
-    quoted = word.replace('"', '""')
-    data = "a,b\n1,1\n" + f'2,"{quoted}"\n' * 3
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore")
-        file = File("word", data.encode(), None, {"header": 1, "skip": 1})
-        values = Table([file])["b"]
-    return values.dtype.kind != "O" and bool(np.ma.is_masked(values))
-
-
 def agrees(cell: Any, value: Any, allows_unix_time: bool) -> bool:
     """Whether the text reader's value is that of the cell."""
     if type(cell) is Unreadable or is_blank(cell):
         return True
     if type(cell) not in STRINGS:
         return bool(as_datetime(cell) == value)
+    if value is None:  # only a word, such as NA or ERR, may become null
+        return not re.search(r"\d", cell) or cell.strip() == "#DIV/0!"
     if re.fullmatch(r"[0-9:.]+", cell) and ":" in cell:  # a time of day has no date
         return False
     if not re.fullmatch(r"-?[0-9]{1,200}", cell):
@@ -457,15 +410,10 @@ def read_xlsx(path: str, name: str, columns: Optional[Sequence[str]],
                         stack.enter_context(tempfile.TemporaryFile()))
         sheet = choose_sheet(book, hints.get("sheet"))
         table = SheetTable(name, stack.enter_context(tempfile.TemporaryFile()), hints)
-        book.rounded = 0
         table.store(book.rows(sheet))
         if not table.chunk_count:
             raise DataError(f'{name}: the sheet "{sheet.name}" is empty; choose '
                             "another with sheet=")
         table.survey(columns)
         table.parse_text(os.path.join(scratch, "cells.csv"))
-        table.report_nulls()
-        if book.rounded:
-            notify(f"{name}: {book.rounded} time(s) are rounded to milliseconds, the "
-                   "resolution of Excel")
         yield table.stream()

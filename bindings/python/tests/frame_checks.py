@@ -1,12 +1,14 @@
 """frame_checks.py: strict comparisons and a TAP runner for the tests of frames."""
 
 import contextlib
+import functools
 import glob
 import os
 import tempfile
 import traceback
 import warnings
 from pathlib import Path
+from unittest import mock
 
 import pandas as pd
 import qres
@@ -38,12 +40,9 @@ def noticed(words):
         assert one.category is qres.Notice and words in str(one.message), one.message
 
 
-@contextlib.contextmanager
 def any_timestamps():
-    """For rows that are appended regardless of their time. Other warnings remain."""
-    with warnings.catch_warnings():
-        warnings.filterwarnings("ignore", ".*appended (timestamps overlap|rows? ha)")
-        yield
+    """For rows that are appended regardless of their time."""
+    return mock.patch("qres.append", functools.partial(qres.append, force=True))
 
 
 @contextlib.contextmanager

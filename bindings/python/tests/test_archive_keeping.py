@@ -42,9 +42,9 @@ def start_file(is_typed, frame):
         command("compress", "-f", "first.csv", "-o", "t.qres")
 
 
-def append_text(frame, *options):
+def append_text(frame, *options, check=True):
     frame.to_csv("new.csv", index=False)
-    return command("append", "t.qres", "new.csv", *options)
+    return command("append", "t.qres", "new.csv", *options, check=check)
 
 
 # ---- rows without timestamps ------------------------------------------------
@@ -52,15 +52,12 @@ def append_text(frame, *options):
 def test_append_without_the_index(directory):
     os.chdir(directory)
     qres.write("t.qres", day(1).set_index("time"))
-    with noticed("1 appended row has no timestamp"):
+    with rejected(directory, "no timestamp"):
         qres.append("t.qres", pd.DataFrame({"v": [3.0]}))
     qres.append("t.qres", day(2).set_index("time"))
-    qres.write("t.qres", day(1).set_index("time")[:0])
-    with noticed("1 appended row has no timestamp"):
-        qres.append("t.qres", {"v": [3.0]})
     for convert in INPUTS:
         qres.write("t.qres", pd.DataFrame({"v": [1.0]}, pd.to_timedelta(["1s"])))
-        with noticed("lack the index"):
+        with rejected(directory, "lack the index"):
             qres.append("t.qres", convert(pd.DataFrame({"v": [3.0]})))
 
 
@@ -69,14 +66,14 @@ def test_append_without_timestamps(directory):
     gaps = day(3)
     gaps.loc[4:5, "time"] = pd.NaT
     for is_typed in True, False:
-        for rows, count in (day(2)[["v"]], 24), (gaps, 2):
-            words = f'{count} appended rows have no timestamp in column "time"'
-            for convert in INPUTS:
-                start_file(is_typed, day(1))
-                with noticed(words):
-                    qres.append("t.qres", convert(rows))
+        for convert in INPUTS:
             start_file(is_typed, day(1))
-            assert words in append_text(rows, "--join")
+            with rejected(directory, 'no timestamp in the format of column "time"'):
+                qres.append("t.qres", convert(day(2)[["v"]]))
+            qres.append("t.qres", convert(gaps))
+            qres.append("t.qres", convert(day(2)[["v"]]), force=True)
+            assert len(qres.open("t.qres")) == 72
+        assert "no timestamp" in append_text(day(2)[["v"]], "--join", check=False)
         start_file(is_typed, day(1)[["v"]])
         qres.append("t.qres", day(1)[["v"]])
 
@@ -85,19 +82,21 @@ def test_append_without_timestamps(directory):
 
 def test_older_day_again(directory):
     os.chdir(directory)
-    words = "overlap 24 stored rows, from 2025-06-01 00:00:00 to 2025-06-01 23:00:00"
+    words = "repeat stored ones"
     for is_typed in True, False:
         for convert in INPUTS:
             start_file(is_typed, day(1))
             for number in 3, 2:  # a late day fills a gap
                 qres.append("t.qres", convert(day(number)))
-            with noticed(words):
-                qres.append("t.qres", convert(day(1)))
+            for again in day(1), day(2)[5:6], pd.concat([day(3)[22:], day(4)]):
+                with rejected(directory, words):
+                    qres.append("t.qres", convert(again.reset_index(drop=True)))
+            qres.append("t.qres", convert(day(1).assign(v=-1.5)))  # another sensor
             assert len(qres.open("t.qres")) == 96
         start_file(is_typed, day(1))
         assert "warning" not in append_text(day(3)) + append_text(day(2))
-        assert words in append_text(day(1))
-        assert "overlap 1 stored row," in append_text(day(3)[7:8], "--join")
+        assert words in append_text(day(1), check=False)
+        assert words in append_text(day(3)[7:8], "--join", check=False)
 
 
 def test_overlap_in_other_forms_of_time(directory):
@@ -112,7 +111,7 @@ def test_overlap_in_other_forms_of_time(directory):
         for is_typed in True, False:
             start_file(is_typed, days[0])
             assert "warning" not in append_text(days[1])
-            assert "overlap 24 stored rows" in append_text(days[0])
+            assert "repeat stored ones" in append_text(days[0], check=False)
     clock = day(1).assign(time=day(1)["time"].dt.strftime("%H:%M:%S"))
     start_file(False, clock)
     assert "warning" not in append_text(clock)

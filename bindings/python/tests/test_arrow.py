@@ -171,7 +171,7 @@ def test_options(directory):
         qres.write(path, table, max_error=bound, level="fast", threads=2,
                    progress=lambda *done: calls.append(done))
         with noticed("overlap"):
-            qres.append(path, table[:999], max_error=bound)
+            qres.append(path, table[:999], max_error=bound, force=True)
         found, expected = qres.open(path).to_arrow(), pa.concat_tables(
             [table, table[:999]])
         assert found.schema == table.schema and calls
@@ -232,7 +232,7 @@ def test_append_converts(directory):
     with rejected(directory, "other"):
         qres.append(path, pa.table({"other": [3]}))
     qres.write(path, sample())
-    with noticed("has a time zone"):
+    with rejected(directory, "has the time zone"):
         qres.append(path, pa.table({"time": pa.array([0], pa.timestamp("s"))}))
 
 
@@ -242,7 +242,7 @@ def test_append_to_text_table(directory):
     before = qres.open(path).to_polars()
     again = before[:3].with_columns(pl.col("took").dt.cast_time_unit("ms"))
     with noticed("overlap"):
-        qres.append(path, again)
+        qres.append(path, again, force=True)
     assert_frame_equal(qres.open(path).to_polars(), pl.concat([before, before[:3]]))
 
 

@@ -61,11 +61,10 @@ def command(*arguments):
     return subprocess.check_output([sys.argv[2], *arguments], text=True)
 
 
-@noticed("unnamed index")
 def test_row_numbers_are_not_data(directory):
     os.chdir(directory)
     frame = hours(10)
-    for later in frame[4:], pa.Table.from_pandas(frame[4:], preserve_index=True):
+    for later in frame[4:], pa.Table.from_pandas(frame[4:]):
         paths = write_parts(frame[:6], later)
         same(read(paths), pd.concat([frame[:6], frame[4:]], ignore_index=True))
         assert command("cat", *paths).startswith("time,v\n")
@@ -99,8 +98,7 @@ def test_an_unnamed_index_distinguishes_the_rows_of_a_frame(directory):
     for convert, sort in itertools.product((pd.DataFrame, pa.table), ([], ["--sort"])):
         (path,) = write_parts(convert(devices(1017, 2004, 1017, 3099)))
         for _ in range(2):  # the second time, each row is a row group
-            warning = quiet_warnings("merge", path, "--unique", "--group=1", *sort)
-            assert "reset_index(drop=True)" in warning and warning.count("\n") == 1
+            assert not quiet_warnings("merge", path, "--unique", "--group=1", *sort)
             same(read(path), frame)
     qres.write(path, read(path).reset_index(drop=True))
     assert not quiet_warnings("merge", path, "--unique") and len(read(path)) == 1
@@ -108,8 +106,7 @@ def test_an_unnamed_index_distinguishes_the_rows_of_a_frame(directory):
                   (devices(1017, 2004), devices(3099, 1017))):
         appended(*parts)
         for paths in write_parts(*parts), ["a.qres"]:
-            with noticed("kept rows that differ only"):
-                same(merged(paths, unique=True).to_pandas(), frame)
+            same(merged(paths, unique=True).to_pandas(), frame)
     paths = write_parts(frame, devices(2004, state="off"))
     same(merged(paths, update=True, key="index", unique=True).to_pandas(),
          frame.assign(state=["on", "off", "on"]))
@@ -126,8 +123,7 @@ def test_a_merge_stores_the_index_for_which_it_keeps_rows(directory):
         assert qres.open(paths[0]).to_arrow()["index"].to_pylist() == [
             None, 1017, 2004, 3099]
     overlap = pd.concat([devices(5, state="off"), devices(1017, 2004)])
-    with noticed("unnamed index"):
-        found = merged(write_parts(first, overlap), unique=True)
+    found = merged(write_parts(first, overlap), unique=True)
     assert list(found["state"]) == ["off", "on", "on"]
 
 
@@ -140,7 +136,7 @@ def test_an_update_overwrites_no_row_of_another_index_value(directory):
             (frame.assign(state=list("abc"))[::-1], frame.assign(state=list("abc"))),
             (devices(7, 1017), pd.concat([frame, devices(7)]))):
         paths = write_parts(frame, new)
-        assert "also matched" in quiet_warnings("merge", *paths, "--update")
+        assert "index" not in quiet_warnings("merge", *paths, "--update")
         same(read(paths[0]), expected)
 
 
@@ -151,46 +147,48 @@ def test_an_update_corrects_each_copy_of_a_repeated_row(directory):
     for new, more in ((fix.set_axis([7]), []),
                       (fix.reset_index(drop=True), ["--unique", "--sort"])):
         paths = write_parts(frame, new)
-        assert "unnamed index" in quiet_warnings("merge", *paths, "--update", *more)
+        assert "index" not in quiet_warnings("merge", *paths, "--update", *more)
         same(read(paths[0]), frame.assign(v=[0.5, 9.0, 9.0, 1.5]))
 
 
 @any_timestamps()
-def test_dropped_index_values_are_reported(directory):
+def test_an_index_that_is_not_a_range_is_data(directory):
     os.chdir(directory)
     parts = hours(6)[2:], hours(8)[4:].set_axis([1, 2, 6, 7])
     appended(*parts)
     qres.append("a.qres", parts[1])
     for paths in write_parts(*parts), ["a.qres"]:
-        assert "only in their unnamed" in quiet_warnings("merge", *paths, "--unique")
-        same(read(paths[0]), hours(8)[2:])
-    with noticed("add it to key"):
-        same(merged(write_parts(*parts), update=True).to_pandas(), hours(8)[2:])
+        assert "index" not in quiet_warnings("merge", *paths, "--unique")
+        assert list(read(paths[0]).index) == [2, 3, 4, 5, 1, 2, 6, 7]
+    same(merged(write_parts(*parts), update=True).to_pandas(), hours(8)[2:])
     for way in WAYS:
         for index in [0, 1], [2, 3]:
             same(way(hours(2), hours(4)[2:].set_axis(index)).to_pandas(), hours(4))
-        with noticed("unnamed index"):
-            same(way(hours(2), hours(4)[2:].set_axis([2, 2004])).to_pandas(), hours(4))
-    for words in ["cat"], ["merge", "-fo", "m.qres"]:
-        assert "unnamed index" in quiet_warnings(*words, "0.qres", "1.qres")
+    parts = hours(2), hours(4)[2:].set_axis([2, 2004])
+    expected = [None, None, 2, 2004]
+    assert merged(write_parts(*parts)).to_arrow()["index"].to_pylist() == expected
+    qres.write("a.qres", parts[0])
+    with rejected(directory, "reset_index(drop=True)"):
+        qres.append("a.qres", parts[1])
+    qres.append("a.qres", parts[1], add_columns=True)
+    assert qres.open("a.qres").to_arrow()["index"].to_pylist() == expected
     found = merged(write_parts({"state": ["off"]}, devices(7), devices(1750000000)))
     assert found.to_arrow()["index"].to_pylist() == [None, 7, 1750000000]
 
 
-def test_dicts_and_iterators_report_a_dropped_index(directory):
+def test_dicts_and_iterators_keep_an_index_that_is_data(directory):
     os.chdir(directory)
     frame = hours(4)
     for wrap in (dict, lambda one: iter([one[:1], one[:0], one[1:]]),
                  lambda one: iter([dict(one)])):
         same(appended(wrap(frame[:2]), wrap(frame[2:])).to_pandas(), frame)
-        for index in [0, 1, 2, 2004], range(7, 11), pd.array([None, 1, 2, 3]):
-            for store in qres.write, qres.append:
+        for store in qres.write, qres.append:
+            for index, kept in (range(7, 11), range(4)), [[9, 1, 2, 2004]] * 2:
                 os.remove("a.qres")
-                with TestCase().assertRaisesRegex(qres.Notice, "unnamed index"):
-                    store("a.qres", wrap(frame.set_axis(index)))
-                same(read("a.qres"), frame)
-    with noticed("unnamed index"):
-        write_parts(iter([devices(1750000000)]))
+                store("a.qres", wrap(frame.set_axis(index)))
+                same(read("a.qres"), frame.set_axis(kept))
+    with rejected(directory, "earlier frames have none"):
+        qres.write("a.qres", iter([frame, frame.set_axis([9, 1, 2, 2004])]))
     write_parts(iter([frame, frame]), {"id": frame.index[2:], "v": frame.v[2:]})
 
 
@@ -329,15 +327,15 @@ def test_series_keep_their_axis(directory):
         qres.write("a.qres", {"a": frame.v[:2], "b": frame.v[1:]})
 
 
-def test_series_are_appended_to_a_file_without_their_index(directory):
+def test_series_are_not_appended_without_their_index(directory):
     os.chdir(directory)
     series = hours(3).set_index("time").v
     for one in (series, series.rename_axis(None), series.rename_axis("v"),
                 series.to_xarray(), pd.concat({"a": series})):
-        for rows, count in ({"v": one}, 1), (iter([{"v": one}] * 2), 2):
-            with noticed("without their index"):
-                found = appended({"v": [9.0]}, rows).to_pandas()
-            same(found, pd.DataFrame({"v": [9.0] + [0.0, 0.5, 1.0] * count}))
+        for rows in {"v": one}, iter([{"v": one}] * 2):
+            qres.write("a.qres", {"v": [9.0]})
+            with rejected(directory, "column"):
+                qres.append("a.qres", rows)
     with rejected(directory, "time"):
         qres.append("a.qres", series.to_frame())
     qres.append("a.qres", {"v": series}, add_columns=True)

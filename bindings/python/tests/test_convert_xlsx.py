@@ -89,8 +89,9 @@ def test_header_hints_count_sheet_rows():
     assert list(found) == ["time", "450", "550"] and found["450"] == CLEAN["temp"][1:]
     fails(2, "invalid --header value '3'", "a.xlsx", "b.qres", "--header", "3")
     make_book([["time", 450, 550], *ROWS])
-    found, said = converted()
-    assert list(found) == ["time", "450", "550"] or "its number as --header" in said
+    code, said = command("a.xlsx", "a.qres", "-f")
+    assert "or none as --header" in said if code else (
+        qres.open("a.qres").names == ["time", "450", "550"])
     make_book(ROWS)
     assert list(converted()[0].values()) == list(CLEAN.values())
 
@@ -104,8 +105,8 @@ def test_sheets():
     assert converted("--sheet", "June 2") == converted("--sheet", "2") == (CLEAN, "")
     book["June 2"].sheet_state = "hidden"
     book.save("a.xlsx")
-    found, said = converted()
-    assert found == {"n": [1]} and "hidden sheets are not converted: 'June 2'" in said
+    fails(2, "(1 hidden); convert each of them with --sheet", "a.xlsx", "b.qres")
+    assert converted("--sheet", "1") == ({"n": [1]}, "")
 
 
 def test_types_of_cells():
@@ -139,9 +140,11 @@ def test_mixed_columns_and_late_changes():
     assert [values[-2:] for values in found.values()] == [
         [count - 2, 0.5], [count - 2, None], [count - 2, 7], [str(count - 2), "TRUE"],
         [None, "late"]]
-    assert f'1 text cell(s), such as B{count + 1} ("ERR")' in said
-    assert f'"d" mixes types of cells, such as D{count + 1}' in said
-    assert said.count("\n") == 2
+    assert not said
+    for cell in "<0.5", "1.02 kW", "12 (est.)":
+        make_book([["n", "v"], *([i, cell if i == 7 else 1.5] for i in range(300))])
+        found, said = converted()
+        assert found["v"][6:8] == ["1.5", cell] and not said
     make_book([["n", "v"], *([i, "auto" if i % 2 else 1.5] for i in range(9))])
     assert converted()[0]["v"][:2] == ["1.5", "auto"]
     make_book([["n", "v"], *([i, "N/A" if i % 2 else 1.5] for i in range(2))])
@@ -169,11 +172,20 @@ def test_formulas_errors_and_shared_strings():
             <x:row><x:c t="e"><x:f>1/0</x:f><x:v>#DIV/0!</x:v></x:c></x:row>
             <x:row><x:c><x:f>A2</x:f><x:v/></x:c></x:row>
             </x:sheetData></x:worksheet>"""})
+    fails(4, 'column "v": the formula in row 5 has no saved result', "a.xlsx", "b.qres")
+    assert converted("--columns", "note") == (
+        {"note": ["a\rb_x0041_", "b", None, None]}, "")
+    with zipfile.ZipFile("a.xlsx") as archive:
+        sheet = archive.read("xl/worksheets/sheet1.xml")
+    replace_parts({"xl/worksheets/sheet1.xml": sheet.replace(b"v/>", b"v>2</x:v>")})
     found, said = converted()
-    assert found == {"v": [0.25, 0.001, None, None],
-                     "note": ["a\rb_x0041_", "b", None, None]}, found
-    assert '1 error cell(s), such as A4 ("#DIV/0!")' in said
-    assert "1 formula(s) without a saved result, such as A5" in said
+    assert found["v"] == [0.25, 0.001, None, 2] and not said
+
+
+def test_times_finer_than_a_millisecond():
+    clocks = [time(0, 0, 1, 100 * i) for i in range(20)]
+    make_book([["clock", "v"], *([clock, 1.5] for clock in clocks)])
+    assert converted() == ({"clock": clocks, "v": [1.5] * 20}, "")
 
 
 def written(table):

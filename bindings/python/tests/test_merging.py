@@ -42,9 +42,10 @@ def test_every_type_survives(directory):
         qres.merge("a.qres", output="b.qres", replace=True)
         identical(read("b.qres"), read("a.qres"))
         before = read("a.qres")
-        with warnings.catch_warnings():
-            warnings.filterwarnings("ignore", ".*(no timestamp|lack the index)")
-            qres.append("a.qres", {"added": [1.5]}, add_columns=True)
+        if any(before.index.get_level_values(i).dtype.kind == "m"
+               for i in range(before.index.nlevels)):
+            continue  # new rows require the index
+        qres.append("a.qres", {"added": [1.5]}, add_columns=True, force=True)
         after = read("a.qres")
         assert after.shape == (41, 6) and after.iloc[-1, -1] == 1.5, seed
         assert after.index.names == before.index.names, seed
@@ -83,8 +84,10 @@ def test_replacing_keeps_the_index_and_zone(directory):
     qres.write("b.qres", -days[1].iloc[[0, 5, 23]])
     with rejected(directory, "has no zone"):
         qres.merge("a.qres", delete_range=("2025-06-02", None))
-    with noticed("24 rows by only 3"):
-        assert qres.merge("a.qres", "b.qres", replace_range=True).deleted_rows == 24
+    with rejected(directory, "24 rows by only 3"):
+        qres.merge("a.qres", "b.qres", replace_range=True)
+    period = days[1].index[0], days[2].index[0]
+    assert qres.merge("a.qres", "b.qres", replace_range=period).deleted_rows == 24
     same(read("a.qres"), pd.concat([days[0], read("b.qres"), days[2]]))
     qres.merge("a.qres", delete_range=(days[1].index[0], None))
     same(read("a.qres"), days[0])
@@ -145,8 +148,7 @@ def test_long_decimals_are_not_rounded_silently(directory):
     with rejected(directory, "cannot hold"):
         qres.merge("a.qres", "b.csv")
     Path("b.csv").write_text(f"d,f\n1.5,{exact[2]}\n")
-    with noticed('row 1 and column "f"'):
-        warnings.filterwarnings("ignore", ".*not their text")
+    with rejected(directory, 'row 1 has more digits than the float column "f"'):
         qres.merge("a.qres", "b.csv")
 
 
@@ -231,11 +233,11 @@ def test_retyping_keeps_the_bounds_of_all_appends(directory):
     assert b"0.125" in subprocess.check_output([sys.argv[2], "info", "a.qres"])
 
 
-def test_a_partial_correction_is_reported(directory):
+def test_a_partial_correction_is_refused(directory):
     os.chdir(directory)
     qres.write("a.qres", day(1, w=1.5, x=2.5))
     qres.write("b.qres", day(1))
-    with noticed('b.qres lacks 2 columns, such as "w"'):
+    with rejected(directory, 'b.qres: lacks the column "w"'):
         qres.merge("a.qres", "b.qres", replace_range=True)
 
 
@@ -246,7 +248,7 @@ def test_replacing_does_not_silently_take_whole_days(directory):
     qres.write("a.qres", frame)
     qres.write("b.qres", stack(frame[18:30]))
     assert qres.merge("a.qres", "b.qres", replace_range=True).deleted_rows == 12
-    with noticed("had more rows"):
+    with rejected(directory, "has more rows"):
         qres.merge("a.qres", "b.qres", replace_range=True, time="time", output="c.qres")
     qres.write("b.qres", frame[:24])
     assert qres.merge("a.qres", "b.qres", replace_range=True).deleted_rows == 24
@@ -318,6 +320,16 @@ def test_a_url_is_not_overwritten_by_accident(directory):
     with rejected(directory, "another writer"):
         qres.merge(url, progress=lambda *_: qres.write(url, day(2)[:5]))
     same(read(url), day(2)[:5])
+
+
+def test_a_partition_key_is_not_an_index(directory):
+    os.chdir(directory)
+    os.makedirs("d/site=1")
+    qres.write("d/site=1/a.qres", day(1))
+    qres.write("fix.qres", day(1, site=1).assign(v=9.0)[:2])
+    for target in "d/site=1/a.qres", "d":
+        assert qres.merge(target, "fix.qres", update=True).deleted_rows == 2
+    assert read("d").v.tolist()[:3] == [9.0, 9.0, 2.25]
 
 
 def test_a_merge_excludes_appends_and_can_be_cancelled(directory):

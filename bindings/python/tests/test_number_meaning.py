@@ -196,8 +196,7 @@ def test_append_refuses_other_numbers(tmp_path):
         subprocess.run([sys.argv[2], "compress", "-qf", first], check=True)
         with rejected(tmp_path, words):
             qres.append(target, qres.open(second))
-    with noticed("overlap"):
-        qres.append(target, qres.open(first))
+    qres.append(target, qres.open(first), force=True)
     assert qres.open(target)["v"].tolist() == [20.3] * 48
     assert qres.open(target).fields[1].unit == "kW"
 

@@ -54,8 +54,7 @@ def test_file_without_a_note(directory):
     writing.push(path, calls, writing.Plan(calls, columns), columns, 2, calls.options())
     expected = frame.astype({"day": "M8[s]"})
     identical(read(path), expected)
-    with noticed("overlap"):
-        qres.append(path, frame)
+    qres.append(path, frame, force=True)
     identical(read(path), pd.concat([expected, expected], ignore_index=True))
 
 

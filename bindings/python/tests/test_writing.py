@@ -50,8 +50,7 @@ def test_file_of_release_0_3(directory):
     path, frame = directory / "a.qres", frozen_frame()
     shutil.copyfile(Path(__file__).parent / "frozen/two-row-groups-0.3.qres", path)
     same(read(path), frame)
-    with noticed("overlap"):
-        qres.append(path, frame.iloc[:3])
+    qres.append(path, frame.iloc[:3], force=True)
     same(read(path), pd.concat([frame, frame.iloc[:3]]))
     qres.write(directory / "b.qres", qres.open(path), level="fast")
     same(read(directory / "b.qres"), read(path))
@@ -62,13 +61,11 @@ def test_append_to_file_of_release_0_3(directory):
     path, row = directory / "a.qres", frozen_frame().iloc[-1:]
     shutil.copyfile(Path(__file__).parent / "frozen/two-row-groups-0.3.qres", path)
     for name, cell in (("took", np.timedelta64(1500, "ms")), ("took", 1), ("on", 2),
-                       ("f", 1e300), ("v", 2 ** 53 + 1), ("v", decimal.Decimal(1))):
+                       ("f", .1), ("v", 2 ** 53 + 1), ("v", decimal.Decimal(1))):
         with rejected(directory, f"column {name} "):
             qres.append(path, row.assign(**{name: cell}))
-    with noticed("float32"), any_timestamps():
-        qres.append(path, row.assign(f=.1))
-    with noticed("overlap"):
-        qres.append(path, row.astype({"took": "m8[ns]", "id": "category", "on": int}))
+    qres.append(path, row.astype({"took": "m8[ns]", "id": "category", "on": int}),
+                force=True)
     same(read(path).iloc[-2:], pd.concat([row, row]))
 
 
@@ -250,11 +247,10 @@ def test_append_zones(directory):
     berlin = pd.DataFrame({"t": naive["t"].dt.tz_localize("Europe/Berlin")})
     for old, new in ((naive, berlin), (berlin, naive)):
         qres.write(path, old)
-        with noticed("time zone"), any_timestamps():
+        with rejected(directory, "tz_localize"):
             qres.append(path, new)
     qres.write(path, berlin)
-    with noticed("overlap"):
-        qres.append(path, {"t": berlin["t"].dt.tz_convert("+05:30")})
+    qres.append(path, {"t": berlin["t"].dt.tz_convert("+05:30")}, force=True)
     same(read(path), pd.concat([berlin, berlin], ignore_index=True))
 
 

@@ -1,5 +1,5 @@
 /*
- * dataset_times.c: warnings about appended timestamps and about time ranges.
+ * dataset_times.c: checks of appended rows and of time ranges.
  *
  * Module: file/dataset.
  */
@@ -11,8 +11,11 @@
 #include <string.h>
 #include <strings.h>
 
+#include "arrow_data.h"
 #include "column_role.h"
+#include "file_wal.h"
 #include "files_rows.h"
+#include "merge_routes_private.h"
 #include "number_text.h"
 
 /* ---- precision ---------------------------------------------------------- */
@@ -172,28 +175,119 @@ int dataset_extend_span(const struct qres_file *file, struct time_span *span,
     return result;
 }
 
-static void check_overlap(const struct qres_file *file, uint64_t first_row,
-                          const struct time_search *added,
-                          char out[DATASET_TIMES_TEXT_SIZE]) {
-    struct time_search stored = {.from_ns =
-                                     qres_moment_utc(&added->found.first),
-                                 .to_ns = qres_moment_utc(&added->found.last)};
-    char first[QRES_MOMENT_TEXT_SIZE];
-    char last[QRES_MOMENT_TEXT_SIZE];
+/* A search for the new rows among the stored ones. */
+struct repeat_check {
+    struct qres_rows *rows;
+    struct u64_array added; /* the hashes of the new rows */
+    uint64_t time;          /* the hash of the first repeated timestamp */
+    bool has_several_times;
+    struct u64_array repeated; /* the hashes of the stored rows among them */
+};
 
-    /* Times of day without a date recur. */
-    if (qres_moment_parts(added->counts.time_format) == QRES_MOMENT_CLOCK ||
-        !search_times(file, 0, first_row, &stored) || stored.found.known == 0) {
-        return;
+static uint64_t hash_decoded_row(const struct qres_rows *rows, uint64_t row,
+                                 const struct time_key *only) {
+    uint64_t hash = 1;
+
+    for (uint32_t i = 0; i < rows->file->info.field_count; i++) {
+        const struct qres_cell value = arrow_value_at(
+            &rows->columns.cells[i], batch_width(rows->fields[i].kind), row);
+
+        if (only != NULL && !time_key_has(only, i)) {
+            continue;
+        }
+        for (size_t k = 0; k <= value.size; k++) {
+            hash = (hash ^ (k < value.size ? value.text[k] : 256U)) *
+                   MERGE_HASH_FACTOR;
+            hash ^= hash >> 29;
+        }
     }
-    qres_moment_write(&stored.found.first, first);
-    qres_moment_write(&stored.found.last, last);
-    (void)snprintf(out, DATASET_TIMES_TEXT_SIZE,
-                   "the appended timestamps overlap %llu stored row%s, from %s "
-                   "to %s; if the same data was appended before, the file now "
-                   "contains duplicate rows",
-                   (unsigned long long)stored.found.known,
-                   stored.found.known == 1 ? "" : "s", first, last);
+    return hash;
+}
+
+static bool contains_hash(const struct u64_array *sorted, uint64_t hash) {
+    return sorted->count != 0 && bsearch(&hash, sorted->items, sorted->count,
+                                         sizeof hash, compare_u64s) != NULL;
+}
+
+static int hash_row_range(struct repeat_check *check,
+                          struct qres_row_group part, bool is_new) {
+    struct qres_rows *rows = check->rows;
+
+    RETURN_IF_ERROR(files_rows_decode(rows, &part, &(struct fault){0}));
+    RETURN_IF_ERROR(batch_columns_lend(&rows->columns, (size_t)rows->count));
+    for (uint64_t row = 0; row < rows->count; row++) {
+        uint64_t hash = hash_decoded_row(rows, row, NULL);
+
+        if (is_new) {
+            RETURN_IF_ERROR(ARRAY_PUSH(&check->added, hash));
+        } else if (contains_hash(&check->added, hash)) {
+            uint64_t time =
+                hash_decoded_row(rows, row, &rows->file->printer.times.key);
+
+            check->has_several_times |=
+                check->repeated.count != 0 && time != check->time;
+            check->time = time;
+            RETURN_IF_ERROR(ARRAY_PUSH(&check->repeated, hash));
+        }
+    }
+    return QRES_OK;
+}
+
+/* Reads the new rows, and then the stored row groups within their span. */
+static int find_repeats(struct repeat_check *check,
+                        const struct group_times_array *groups,
+                        uint64_t first_row, const struct time_span *added) {
+    const struct group_place *places =
+        check->rows->file->printer.index.places.items;
+
+    for (size_t i = groups->count; i-- > 0 && !check->has_several_times;) {
+        uint64_t start = places[i].first_row;
+        uint64_t end = start + places[i].group.row_count;
+        uint64_t middle = start > first_row ? start : first_row;
+
+        if (middle < end) {
+            RETURN_IF_ERROR(hash_row_range(
+                check, (struct qres_row_group){0, middle, end - middle}, true));
+            end = middle;
+        }
+        if (start <= first_row && end >= first_row) {
+            ARRAY_SORT(&check->added, compare_u64s);
+        }
+        if (start < end &&
+            routes_spans_overlap(&groups->items[i].span, added)) {
+            RETURN_IF_ERROR(hash_row_range(
+                check, (struct qres_row_group){0, start, end - start}, false));
+        }
+    }
+    return QRES_OK;
+}
+
+/* Equal rows at one timestamp may be readings, unless nothing else is new. */
+static bool repeats_rows(const struct qres_file *file, uint64_t first_row,
+                         const struct time_span *added) {
+    static const struct qres_selection all;
+    struct group_times_array groups = {0};
+    struct repeat_check check = {0};
+    struct fault ignored = {0};
+    size_t known = 0;
+    bool repeats = false;
+
+    if (dataset_group_times(file, false, &groups, &ignored) == QRES_OK &&
+        files_rows_open(file, &all, false, &check.rows, &ignored) == QRES_OK &&
+        find_repeats(&check, &groups, first_row, added) == QRES_OK) {
+        ARRAY_SORT(&check.repeated, compare_u64s);
+        while (known < check.added.count &&
+               contains_hash(&check.repeated, check.added.items[known])) {
+            known++;
+        }
+        repeats = check.has_several_times ||
+                  (known != 0 && known == check.added.count);
+    }
+    qres_rows_close(check.rows);
+    ARRAY_FREE(&groups);
+    ARRAY_FREE(&check.added);
+    ARRAY_FREE(&check.repeated);
+    return repeats;
 }
 
 bool dataset_scales_to_unix_time(int64_t time_ns) {
@@ -204,37 +298,53 @@ bool dataset_scales_to_unix_time(int64_t time_ns) {
     return time_ns >= UNIX_FIRST_NS && time_ns < UNIX_END_NS;
 }
 
-static void check_new_rows(const struct qres_file *file, uint64_t first_row,
-                           struct append_warnings *warnings) {
+static int check_new_rows(const struct qres_file *file, uint64_t first_row,
+                          struct fault *fault) {
     /* Years that nanoseconds cannot hold stand for "never" or "unknown". */
     struct time_search added = {.from_ns = -QRES_MOMENT_FAR + 1,
                                 .to_ns = QRES_MOMENT_FAR - 1};
-    uint64_t timeless;
+    struct time_search stored = added;
+    bool lacks_times;
+    unsigned parts;
 
     if (!search_times(file, first_row, 0, &added)) {
-        return;
+        return QRES_OK;
     }
-    timeless = added.counts.timeless_rows + added.counts.unread_rows;
-    if (timeless != 0) {
-        (void)snprintf(warnings->timeless, DATASET_TIMES_TEXT_SIZE,
-                       "%llu appended row%s no timestamp in column \"%s\", so "
-                       "time ranges will omit %s; include the timestamps in "
-                       "the new rows",
-                       (unsigned long long)timeless,
-                       timeless == 1 ? " has" : "s have",
-                       added.counts.time_name, timeless == 1 ? "it" : "them");
-    }
-    if (qres_moment_parts(added.counts.time_format) == QRES_MOMENT_EPOCH &&
+    parts = qres_moment_parts(added.counts.time_format);
+    if (parts == QRES_MOMENT_EPOCH &&
         added.found.first.clock_ns < UNIX_FIRST_NS &&
         dataset_scales_to_unix_time(added.found.first.clock_ns)) {
-        (void)snprintf(warnings->overlap, DATASET_TIMES_TEXT_SIZE,
-                       "some new Unix times in column \"%s\" are read as dates "
-                       "in 1970; check whether the rows mix units, such as "
-                       "seconds and milliseconds",
-                       added.counts.time_name);
-    } else if (added.found.known != 0 && first_row != 0) {
-        check_overlap(file, first_row, &added, warnings->overlap);
+        return fault_set(fault, QRES_E_DATA,
+                         "the Unix times in column \"%.40s\" would mix units, "
+                         "such as seconds and milliseconds; convert them, or "
+                         "accept dates in 1970 with --force",
+                         added.counts.time_name);
     }
+    lacks_times = added.counts.unread_rows != 0 ||
+                  (added.found.known == 0 && added.counts.timeless_rows != 0);
+    if (!lacks_times) {
+        stored.from_ns = qres_moment_utc(&added.found.first);
+        stored.to_ns = qres_moment_utc(&added.found.last);
+    }
+    if (first_row == 0 || !search_times(file, 0, first_row, &stored) ||
+        stored.found.known == 0) {
+        return QRES_OK;
+    }
+    if (lacks_times) {
+        return fault_set(fault, QRES_E_DATA,
+                         "new rows have no timestamp in the format of column "
+                         "\"%.40s\"; add or convert their timestamps, or store "
+                         "them without a time with --force",
+                         added.counts.time_name);
+    }
+    /* Times of day without a date recur. */
+    if (parts != QRES_MOMENT_CLOCK &&
+        repeats_rows(file, first_row, &added.found)) {
+        return fault_set(fault, QRES_E_DATA,
+                         "the new rows repeat stored ones; add only the others "
+                         "with `qres merge --unique`, or all with --force");
+    }
+    return QRES_OK;
 }
 
 /*
@@ -256,23 +366,65 @@ static bool may_have_times(const struct qres_file *file) {
     return printer->typed_times.key.count != 0;
 }
 
-void dataset_check_append(const char *path, const char *prior,
-                          uint64_t first_row,
-                          struct append_warnings *warnings) {
-    const struct qres_options options = {.prior = prior, .only_qres = 1};
+/* The new rows start at `first_row`, or else in the chunks from `offset`. */
+static int check_grown_file(const char *path, struct qres_options options,
+                            uint64_t first_row, uint64_t offset,
+                            struct fault *fault) {
     struct files_locale locale;
-    struct fault fault = {0};
+    struct fault ignored = {0};
     struct qres_file *file;
 
-    memset(warnings, 0, sizeof *warnings);
+    options.only_qres = options.partial = 1;
     files_enter(&locale);
-    file = files_open(path, &options, &fault);
-    if (fault.result == QRES_OK && files_know(file, &fault) == QRES_OK &&
-        file->info.row_count > first_row && may_have_times(file)) {
-        check_new_rows(file, first_row, warnings);
+    file = files_open(path, &options, &ignored);
+    if (ignored.result == QRES_OK && files_know(file, &ignored) == QRES_OK) {
+        const struct group_index *index = &file->printer.index;
+
+        for (size_t i = index->places.count;
+             i-- > 0 && index->places.items[i].group.offset >= offset;) {
+            first_row = index->places.items[i].first_row;
+        }
+        if (first_row != UINT64_MAX && may_have_times(file)) {
+            (void)check_new_rows(file, first_row, fault);
+        }
     }
     files_leave(&locale);
     qres_file_close(file);
+    return fault->result;
+}
+
+int dataset_check_append(const char *path, const struct qres_options *options,
+                         uint64_t first_row, struct fault *fault) {
+    return check_grown_file(path, *options, first_row, UINT64_MAX, fault);
+}
+
+static int64_t read_grown_file(void *context, uint64_t offset, void *out,
+                               size_t size) {
+    const struct file_growth *growth = context;
+    uint64_t left = offset < growth->offset ? growth->offset - offset : 0;
+    size_t got = 0;
+
+    if (left != 0 &&
+        input_read_at(growth->file, offset, out, left < size ? left : size,
+                      &got, &(struct fault){0}) != QRES_OK) {
+        return -1;
+    }
+    for (offset += got; got < size && offset >= growth->offset &&
+                        offset - growth->offset < growth->chunks.size;
+         offset++) {
+        ((uint8_t *)out)[got++] = growth->chunks.text[offset - growth->offset];
+    }
+    return (int64_t)got;
+}
+
+int dataset_check_growth(struct file_growth *growth, struct fault *fault) {
+    const struct qres_options options = {.size = growth->offset +
+                                                 growth->chunks.size,
+                                         .read = read_grown_file,
+                                         .context = growth};
+
+    return check_grown_file(growth->path, options, UINT64_MAX, growth->offset,
+                            fault);
 }
 
 /* ---- time ranges -------------------------------------------------------- */

@@ -310,26 +310,24 @@ int dataset_export(const struct qres_dataset *dataset,
 /* ==== Dataset times (dataset_times.c) ===================================== */
 
 /*
- * Warnings about appended timestamps and about time ranges. The command,
+ * Checks of appended rows and of time ranges. The command,
  * datasets and the Python package share them.
  */
 
 #define DATASET_TIMES_TEXT_SIZE 400
 
-/* Each is a complete warning, or "". */
-struct append_warnings {
-    char timeless[DATASET_TIMES_TEXT_SIZE]; /* new rows lack a timestamp */
-    /* Old rows lie in their range, or Unix times seem to have another unit. */
-    char overlap[DATASET_TIMES_TEXT_SIZE];
-};
+struct file_growth;
 
 /*
- * Compares the rows from `first_row` on, which were just appended, with the
- * earlier ones. A file that has no timestamps or cannot be read gives no
- * warning. `prior` is as in qres_options.
+ * Checks the rows from `first_row` on, before their append is committed.
+ * Returns QRES_E_DATA if they repeat stored rows, or lack a usable timestamp
+ * (spec/inference.md 10). A file without timestamps passes, as does one that
+ * cannot be read.
  */
-void dataset_check_append(const char *path, const char *prior,
-                          uint64_t first_row, struct append_warnings *warnings);
+int dataset_check_append(const char *path, const struct qres_options *options,
+                         uint64_t first_row, struct fault *fault);
+/* The same as the `check` of an appender. */
+int dataset_check_growth(struct file_growth *growth, struct fault *fault);
 
 /* The column that a time range applies to in a typed table; otherwise NULL. */
 const struct qres_field *dataset_time_field(const struct qres_file *file);

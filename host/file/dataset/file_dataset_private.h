@@ -234,7 +234,6 @@ ARRAY_STRUCT(time_array, int64_t);
 struct merge_gap {
     int64_t from_ns;
     int64_t to_ns;
-    bool is_stray; /* the rows on one side seem to be misdated */
 };
 
 /* The instants that the rows of one input cover. */
@@ -368,7 +367,7 @@ struct merge_job {
         needs_encoding; /* the types have changed, so groups cannot be copied */
     struct dataset_stamp stamp; /* of the result */
     bool is_reordered;
-    bool needs_index;   /* kept rows differ only in an index that is omitted */
+    bool needs_index;   /* a later input has an index that is data */
     bool ignores_clock; /* a column of times of day is not in the timestamp */
     /* See merge_note_input: */
     struct merge_times times;
@@ -376,7 +375,6 @@ struct merge_job {
     uint32_t first_places[QRES_COLUMNS_MAX];
     const char *partial_path; /* the first input that lacks columns; or NULL */
     const char *lacked_name;
-    uint32_t lacked_count;
     bool is_respelled[QRES_COLUMNS_MAX];
     struct qres_merged result;
     struct qres_deletion deletion;
@@ -388,6 +386,8 @@ struct merge_job {
 int merge_list_inputs(struct merge_job *merge);
 /* After the commit: warns if readers may now find rows twice. */
 void merge_note_repeated_rows(struct merge_job *merge);
+/* Refuses a deletion in place whose inputs are in the same directory. */
+int merge_check_neighbours(struct merge_job *merge);
 /* Whether two paths differ only in file names, numbers and partitions. */
 bool merge_are_in_one_table(const char *a, const char *b);
 /* The options of the request, for a step that reports to this merge. */
@@ -452,25 +452,15 @@ static inline bool merge_edits_rows(const struct merge_job *merge) {
 /* ---- merge_rows.c ------------------------------------------------------- */
 
 #define MERGE_PROGRESS_ROWS 65536
+/* 2^64 divided by the golden ratio. */
+#define MERGE_HASH_FACTOR UINT64_C(0x9e3779b97f4a7c15)
 /* Reads any Unix time as its plain number. */
 #define MERGE_COUNT_FORMAT "%9s"
-
-/* The value of an unnamed index; see spec/inference.md 9.1. */
-struct merge_label {
-    uint32_t value; /* plus 1; 0: none */
-    uint32_t frame; /* equal for the rows of one write or append */
-};
-
-static inline bool merge_labels_distinguish(struct merge_label a,
-                                            struct merge_label b) {
-    return a.frame == b.frame && a.value != b.value && a.value != 0 &&
-           b.value != 0;
-}
 
 struct merge_row {
     struct qres_cell bytes; /* equal for duplicates */
     size_t ignored_size;    /* final bytes, which hold `label` */
-    struct merge_label label;
+    uint32_t label; /* an unnamed index plus 1, or 0; spec/inference.md 9.1 */
     struct qres_cell key_cells; /* equal if the columns of `is_key` are */
     size_t input;
     uint64_t position; /* in a member: among its well-formed rows */
@@ -546,11 +536,10 @@ const struct merge_gap *
 merge_periods_find_gap(const struct merge_periods *periods,
                        const struct qres_moment *moment);
 void merge_periods_free(struct merge_periods *periods);
-/* Refuses, or warns of, a replacement of so many rows within such a gap. */
-int merge_check_gap(struct merge_job *merge, const struct merge_gap *gap,
-                    uint64_t row_count, bool may_refuse);
-/* The same if far fewer rows come than go. `is_quiet` omits the warning. */
-int merge_check_ratio(struct merge_job *merge, uint64_t added, bool is_quiet);
+/* Refuses a replacement that would delete rows within such a gap. */
+int merge_refuse_gap(struct merge_job *merge, const struct merge_gap *gap);
+/* Refuses one without a range if far fewer rows come than go. */
+int merge_check_ratio(struct merge_job *merge, uint64_t added);
 
 /* ---- merge_groups.c ----------------------------------------------------- */
 
@@ -741,7 +730,6 @@ struct typed_merge {
     bool has_values[BATCH_COLUMNS_MAX];
     uint32_t requested[BATCH_COLUMNS_MAX]; /* the columns of merge->fields */
     bool is_retyped[BATCH_COLUMNS_MAX];
-    bool has_reported_rounding;
     struct name_table *categories; /* [schema.count] after the survey */
     bool lists_categories;         /* during that pass */
     bool has_text_input;
@@ -749,8 +737,6 @@ struct typed_merge {
     bool drops_attributes;
     bool trusts_first;    /* its rows fit its types, so this pass skips them */
     uint32_t row_numbers; /* their column; or COLUMN_NONE */
-    bool has_reported_index;
-    uint32_t frame; /* see struct merge_label */
     /* The input that is being read: */
     size_t input;
     struct qres_file *file;
@@ -758,7 +744,6 @@ struct typed_merge {
     struct qres_rows *texts; /* the same cells of a text table; or NULL */
     uint32_t places[BATCH_COLUMNS_MAX]; /* in `schema`; or COLUMN_NONE */
     uint64_t first_row;                 /* of the batch */
-    size_t next_group; /* the first that visited rows have not reached */
     struct batch_column scratch;
     struct batch_columns columns; /* a batch in the types of `schema` */
     struct time_columns times;

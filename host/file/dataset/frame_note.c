@@ -71,11 +71,21 @@ static bool counts_rows_from(struct qres_rows *rows,
     return counts;
 }
 
+/* The start of a RangeIndex; or 0. */
+static uint64_t find_range_start(const char *note) {
+    const char *range = json_member(
+        find_frame_pair(find_frame_member(note, "traits"), 0), "range");
+
+    return range != NULL && range[0] == '[' ? strtoull(range + 1, NULL, 10) : 0;
+}
+
 bool frame_note_loses_index(const struct qres_file *file, uint64_t first_row) {
     const struct group_place *places = file->printer.index.places.items;
     size_t count = file->printer.index.places.count;
     uint32_t field = frame_note_row_numbers(file);
-    const uint64_t starts[] = {first_row, 0};
+    const uint64_t starts[] = {
+        first_row,
+        field != COLUMN_NONE ? find_range_start(file->info.note) : 0};
     const struct qres_selection all = {0};
     struct qres_rows *rows = NULL;
     bool loses = field != COLUMN_NONE && file->info.row_count != 0;

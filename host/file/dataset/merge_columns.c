@@ -58,27 +58,22 @@ int typed_merge_add_column(struct typed_merge *typed,
                : column_union_add(&typed->names, qres_cell_of(field->name));
 }
 
-/* The survey may yet add the column, so only later passes warn. */
-static int report_lost_index(struct typed_merge *typed) {
+/*
+ * The survey may yet add the column, so only later passes ask for it. The index
+ * of a correction is that of the filtered frame, and no column.
+ */
+static void note_lost_index(struct typed_merge *typed) {
+    struct merge_job *merge = typed->merge;
     uint64_t first_row = 0;
 
-    if (typed->categories == NULL || typed->has_reported_index ||
-        typed->merge->request.adds_columns_only) {
-        return QRES_OK;
+    if (typed->categories == NULL || merge->request.adds_columns_only ||
+        merge_corrects_rows(merge)) {
+        return;
     }
     for (size_t i = 0; i < typed->input; i++) {
-        first_row += typed->merge->inputs[i].row_count;
+        first_row += merge->inputs[i].row_count;
     }
-    if (!frame_note_loses_index(typed->file, first_row)) {
-        return QRES_OK;
-    }
-    typed->has_reported_index = true;
-    return merge_notice(
-        typed->merge,
-        DATASET_WARNING
-        "dropped the unnamed index of %.160s, because the first input has "
-        "none; to keep it, name the index or list that file first",
-        typed->file->name);
+    merge->needs_index |= frame_note_loses_index(typed->file, first_row);
 }
 
 static bool is_path_key(const struct typed_merge *typed, uint32_t field) {
@@ -106,7 +101,7 @@ int typed_merge_place_fields(struct typed_merge *typed) {
             continue;
         }
         if (typed->places[i] == COLUMN_NONE && i == numbers) {
-            RETURN_IF_ERROR(report_lost_index(typed));
+            note_lost_index(typed);
             new_count++;
             continue;
         }
@@ -245,12 +240,11 @@ static int check_digits(const struct typed_merge *typed, uint32_t field,
     return QRES_OK;
 }
 
-/* Decimals and integers are exact, but floats are expected to round. */
-static int report_rounding(struct typed_merge *typed, uint32_t field,
+static int refuse_rounding(struct typed_merge *typed, uint32_t field,
                            const struct batch_type *type) {
     size_t row = 0;
     int result =
-        typed->has_reported_rounding || !batch_is_real(type->kind)
+        !batch_is_real(type->kind)
             ? QRES_OK
             : check_digits(typed, field, type,
                            &typed->columns.of[typed->places[field]], &row);
@@ -258,15 +252,12 @@ static int report_rounding(struct typed_merge *typed, uint32_t field,
     if (result != QRES_E_RANGE) {
         return result;
     }
-    typed->has_reported_rounding = true;
-    return merge_notice(typed->merge,
-                        DATASET_WARNING
-                        "rounded numbers with more digits than a float holds, "
-                        "first in row %" PRIu64
-                        " and column \"%.60s\" of %.160s; a text table or a "
-                        "decimal column keeps them",
-                        typed->first_row + row + 1,
-                        typed->file->fields[field].name, typed->file->name);
+    return fault_set(&typed->merge->fault, QRES_E_DATA,
+                     "row %" PRIu64 " has more digits than the float column "
+                     "\"%.60s\" holds; round it to 15 digits, or merge into a "
+                     "text table",
+                     typed->first_row + row + 1,
+                     typed->file->fields[field].name);
 }
 
 static struct batch_view view_field_texts(const struct typed_merge *typed,
@@ -497,7 +488,7 @@ int typed_merge_conform(struct typed_merge *typed) {
         RETURN_IF_ERROR(result == QRES_E_RANGE
                             ? reject_merged_value(typed, i, row)
                             : result);
-        RETURN_IF_ERROR(report_rounding(typed, i, &type));
+        RETURN_IF_ERROR(refuse_rounding(typed, i, &type));
     }
     for (uint32_t i = 0; i < typed->merge->keys.count; i++) {
         RETURN_IF_ERROR(put_key_value(typed, i, count));

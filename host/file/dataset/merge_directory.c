@@ -420,7 +420,6 @@ static void add_part_result(struct directory_merge *task,
     total->size += own->size - file->size;
     total->deleted_rows += own->deleted_rows;
     total->duplicate_rows += own->duplicate_rows;
-    total->overridden_rows += own->overridden_rows;
     if (own->added_columns > total->added_columns) {
         total->added_columns = own->added_columns;
     }
@@ -464,39 +463,61 @@ static int note_other_copies(struct directory_merge *task, const char *path) {
                                  "again would revert this change");
 }
 
-/* Only the times choose among files such as pump1.qres and pump2.qres. */
-static int note_parallel_files(struct directory_merge *task,
-                               const struct routed_file *file) {
+/* Consecutive exports may share the timestamp at their edge. */
+static bool are_parallel(const struct time_span *a, const struct time_span *b) {
+    const int64_t own[2] = {qres_moment_utc(&a->first),
+                            qres_moment_utc(&a->last)};
+    const int64_t other[2] = {qres_moment_utc(&b->first),
+                              qres_moment_utc(&b->last)};
+
+    return a->known != 0 && b->known != 0 &&
+           ((own[0] < other[1] && other[0] < own[1]) ||
+            (own[0] == other[0] && own[1] == other[1]));
+}
+
+/* Only the times would choose among files such as pump1.qres and pump2.qres. */
+static int check_parallel_files(struct directory_merge *task,
+                                const struct routed_file *file) {
     for (size_t i = 0; i < task->dataset->files.count; i++) {
         const struct routed_file *other = &task->routes.files.items[i];
 
         if (other != file && other->partition == file->partition &&
-            routes_spans_overlap(&other->span, &file->span)) {
-            return add_file_notice(
-                task, file->member.path,
-                DATASET_WARNING
-                "received new rows by their time alone, although other files "
-                "cover its period; if these hold different sensors, merge "
-                "into each file separately");
+            are_parallel(&other->span, &file->span)) {
+            return fault_set(&task->merge->fault, QRES_E_ARG,
+                             "covers the same period as %.80s, which may hold "
+                             "another sensor; name the file to change",
+                             other->member.path);
         }
     }
     return QRES_OK;
 }
 
-/* The report names one timestamp column, but a list of stations has its own. */
-static int note_other_time(struct directory_merge *task,
-                           const struct merge_job *part, const char *path) {
-    return part->result.deleted_rows == 0 ||
-                   strcasecmp(part->deletion.time_name,
-                              task->routes.time_name) == 0
-               ? QRES_OK
-               : add_file_notice(
-                     task, path,
-                     STATE_PATH(
-                         DATASET_WARNING
-                         "removed rows by \"%s\", not \"%s\"; if this is "
-                         "another table, undo the merge and move it",
-                         part->deletion.time_name, task->routes.time_name));
+/* Refuses changes which suggest that the files are not one series. */
+static int check_part(struct directory_merge *task,
+                      const struct routed_file *file,
+                      const struct merge_job *part) {
+    const struct qres_merge_plan *plan = &task->merge->request.plan;
+    const struct qres_merged *own = &part->result;
+
+    if (own->deleted_rows != 0 &&
+        strcasecmp(part->deletion.time_name, task->routes.time_name) != 0) {
+        return fault_set(&task->merge->fault, QRES_E_ARG,
+                         "would lose rows by \"%.40s\", not \"%.40s\" as other "
+                         "files; move it if it is another table, or merge it "
+                         "by itself",
+                         part->deletion.time_name, task->routes.time_name);
+    }
+    if (own->row_count == 0 && own->duplicate_rows != 0) {
+        return fault_set(&task->merge->fault, QRES_E_ARG,
+                         "other files repeat all its rows; delete it if it is "
+                         "a copy, or merge each file by itself if it holds "
+                         "another sensor");
+    }
+    if (own->row_count > file->row_count ||
+        (own->deleted_rows != 0 && plan->range_action == QRES_RANGE_REPLACE)) {
+        return check_parallel_files(task, file);
+    }
+    return QRES_OK;
 }
 
 static int stage_part(struct directory_merge *task, size_t index,
@@ -522,17 +543,7 @@ static int stage_part(struct directory_merge *task, size_t index,
     }
     merge->result.changed_files++;
     RETURN_IF_ERROR(note_other_copies(task, file->member.path));
-    RETURN_IF_ERROR(note_other_time(task, part, file->member.path));
-    if (part->result.row_count == 0 && part->result.duplicate_rows != 0) {
-        RETURN_IF_ERROR(add_file_notice(
-            task, file->member.path,
-            DATASET_WARNING "removed all rows, because other files repeat "
-                            "them; if it holds another sensor, undo this, and "
-                            "merge each file by itself"));
-    }
-    RETURN_IF_ERROR(part->result.row_count > file->row_count
-                        ? note_parallel_files(task, file)
-                        : QRES_OK);
+    RETURN_IF_ERROR(check_part(task, file, part));
     if (merge->request.plan.is_dry_run != 0) {
         return QRES_OK;
     }
@@ -678,13 +689,7 @@ static int check_directory_replacement(struct directory_merge *task) {
                          "no new row has a valid timestamp; check the new "
                          "files, or delete the range instead of replacing it");
     }
-    RETURN_IF_ERROR(merge_check_ratio(merge, routes->timed_rows, false));
-    if (routes->has_overlaps) {
-        RETURN_IF_ERROR(merge_notice(
-            merge, DATASET_WARNING
-            "several files cover the period of the new rows, and their rows "
-            "were replaced in all of them; name one file to keep the others"));
-    }
+    RETURN_IF_ERROR(merge_check_ratio(merge, routes->timed_rows));
     for (size_t i = 0; i < routes->files.count; i++) {
         const struct routed_file *file = &routes->files.items[i];
 

@@ -351,16 +351,11 @@ static int add_corrections(struct input_lister *lister,
     if (keyed == NULL) {
         return QRES_OK;
     }
-    return merge->has_listing
-               ? fault_set(&merge->fault, QRES_E_ARG,
-                           "replacing would ignore the partition keys of "
-                           "%.80s; merge into the whole directory, or turn "
-                           "partition keys off",
-                           keyed)
-               : merge_notice(merge,
-                              "rows were replaced regardless of the partition "
-                              "keys of %.200s, which are not stored",
-                              keyed);
+    return fault_set(&merge->fault, QRES_E_ARG,
+                     "replacing would ignore the partition keys of %.80s; "
+                     "merge into the whole directory, or turn partition keys "
+                     "off",
+                     keyed);
 }
 
 static int check_listing(struct merge_job *merge, const char *path,
@@ -511,6 +506,22 @@ static const char *find_input_beside_target(const struct merge_job *merge) {
                : NULL;
 }
 
+int merge_check_neighbours(struct merge_job *merge) {
+    const char *beside =
+        merge->request.plan.range_action == QRES_RANGE_DELETE &&
+                merge->request.plan.replaces == 0
+            ? find_input_beside_target(merge)
+            : NULL;
+
+    return beside == NULL
+               ? QRES_OK
+               : fault_set(&merge->fault, QRES_E_ARG,
+                           "would receive the rows of %.80s, which would keep "
+                           "the deleted ones; name the directory to change "
+                           "each of its files",
+                           beside);
+}
+
 /* A path of the request that lists the target among other files; or NULL. */
 static const char *find_target_listing(const struct merge_job *merge) {
     for (size_t i = 0; merge->has_listing && i < merge->request.path_count;
@@ -536,7 +547,6 @@ static const char *find_target_listing(const struct merge_job *merge) {
 void merge_note_repeated_rows(struct merge_job *merge) {
     const char *listing = find_target_listing(merge);
     const char *beside = find_input_beside_target(merge);
-    struct append_warnings warnings;
 
     /* The working directory is seldom read as one table. */
     if (listing != NULL) {
@@ -561,15 +571,5 @@ void merge_note_repeated_rows(struct merge_job *merge) {
                     merge->request.plan.removes_duplicates != 0
                 ? ", or name the directory to change each of its files"
                 : "");
-    }
-    if (merge->input_count == 1 || !merge->inputs[0].is_target ||
-        merge_edits_rows(merge) || merge->request.adds_columns_only ||
-        merge->keys.count != 0 || merge->request.plan.is_dry_run != 0) {
-        return;
-    }
-    dataset_check_append(merge->target, NULL, merge->inputs[0].row_count,
-                         &warnings);
-    if (warnings.overlap[0] != '\0') {
-        (void)merge_notice(merge, "%s", warnings.overlap);
     }
 }

@@ -331,6 +331,7 @@ static int open_share_output(struct merge_job *merge) {
     const struct merge_request *request = &merge->request;
     const struct merge_share *share = request->share;
 
+    merge->blamed = merge->target;
     merge->is_in_place =
         share->router == NULL && !share->is_probe && share->new_path == NULL;
     if (share->output == NULL || request->plan.is_dry_run != 0) {
@@ -386,6 +387,8 @@ static int open_merge_target(struct merge_job *merge) {
             "belongs to a recorder, whose summaries and backups do not follow "
             "this change; prefer InfluxQL's DELETE"));
     }
+    RETURN_IF_ERROR(merge->is_in_place ? merge_check_neighbours(merge)
+                                       : QRES_OK);
     RETURN_IF_ERROR(open_merge_output(merge));
     for (size_t i = 0; i < merge->input_count; i++) {
         const struct platform_status *input = &merge->inputs[i].status;
@@ -523,7 +526,6 @@ int merge_open(struct merge_job **merge, const struct merge_request *request,
             *merge = made;
             return QRES_OK;
         }
-        /* Without the index, the next --unique would delete the kept rows. */
         next.adds_index |= result == QRES_OK && made->needs_index;
         next.encodes_all = true;
         merge_close(made);

@@ -8,12 +8,8 @@
 
 #include "file_dataset_private.h"
 
-/* Without a range, fewer than half as many new rows may replace so many. */
-#define MERGE_FEW_ROWS 100
 /* A gap is longer than so many usual steps. */
 #define GAP_STEPS 20
-/* At most one in so many timestamps, or two, are strays. */
-#define STRAY_SHARE 50
 
 /* ---- the range of the plan ---------------------------------------------- */
 
@@ -86,17 +82,14 @@ static uint64_t find_usual_step(const struct time_array *instants) {
 static int find_gaps(struct merge_period *period,
                      const struct time_array *instants) {
     uint64_t usual = find_usual_step(instants);
-    size_t count = instants->count;
-    size_t few = count / STRAY_SHARE > 2 ? count / STRAY_SHARE : 2;
 
-    for (size_t i = 1; i < count; i++) {
-        uint64_t steps = measure_step(instants, i) / usual;
-        const struct merge_gap gap = {
-            instants->items[i - 1], instants->items[i],
-            i <= few || count - i <= few || steps > 4 * (uint64_t)count};
+    for (size_t i = 1; i < instants->count; i++) {
+        const struct merge_gap gap = {instants->items[i - 1],
+                                      instants->items[i]};
 
-        RETURN_IF_ERROR(steps > GAP_STEPS ? ARRAY_PUSH(&period->gaps, gap)
-                                          : QRES_OK);
+        if (measure_step(instants, i) / usual > GAP_STEPS) {
+            RETURN_IF_ERROR(ARRAY_PUSH(&period->gaps, gap));
+        }
     }
     return QRES_OK;
 }
@@ -178,30 +171,21 @@ void merge_periods_free(struct merge_periods *periods) {
 
 /* ---- checks ------------------------------------------------------------- */
 
-int merge_check_gap(struct merge_job *merge, const struct merge_gap *gap,
-                    uint64_t row_count, bool may_refuse) {
+int merge_refuse_gap(struct merge_job *merge, const struct merge_gap *gap) {
     char from[QRES_MOMENT_TEXT_SIZE];
     char to[QRES_MOMENT_TEXT_SIZE];
 
     qres_moment_write(&(struct qres_moment){.clock_ns = gap->from_ns}, from);
     qres_moment_write(&(struct qres_moment){.clock_ns = gap->to_ns}, to);
-    if (gap->is_stray && may_refuse) {
-        return fault_set(&merge->fault, QRES_E_ARG,
-                         "would delete rows between %s and %s, where the new "
-                         "rows have a gap; correct their stray timestamp, use "
-                         "--update, or specify --from and --to",
-                         from, to);
-    }
-    merge->times.is_doubted = true;
-    return merge_notice(merge,
-                        DATASET_WARNING
-                        "deleted %" PRIu64 " row%s where the new rows have "
-                        "gaps, as from %s to %s; --update keeps such rows",
-                        row_count, row_count == 1 ? "" : "s", from, to);
+    return fault_set(&merge->fault, QRES_E_ARG,
+                     "would delete rows between %s and %s, where the new rows "
+                     "have a gap; check their timestamps, use --update, or "
+                     "specify --from and --to",
+                     from, to);
 }
 
 /* Scattered corrections, or a clock that was reset, span many other rows. */
-int merge_check_ratio(struct merge_job *merge, uint64_t added, bool is_quiet) {
+int merge_check_ratio(struct merge_job *merge, uint64_t added) {
     const struct qres_merge_plan *plan = &merge->request.plan;
     uint64_t deleted = merge->result.deleted_rows;
 
@@ -213,19 +197,9 @@ int merge_check_ratio(struct merge_job *merge, uint64_t added, bool is_quiet) {
     if (plan->start != NULL || plan->stop != NULL || deleted <= 2 * added) {
         return QRES_OK;
     }
-    if (deleted > MERGE_FEW_ROWS) {
-        return fault_set(
-            &merge->fault, QRES_E_ARG,
-            "would replace %" PRIu64 " rows by only %" PRIu64
-            "; use --update to correct single rows, check the new rows for a "
-            "stray timestamp, or specify the time range",
-            deleted, added);
-    }
-    return is_quiet ? QRES_OK
-                    : merge_notice(merge,
-                                   DATASET_WARNING
-                                   "replaced %" PRIu64 " rows by only %" PRIu64
-                                   "; --update corrects single rows and keeps "
-                                   "those between them",
-                                   deleted, added);
+    return fault_set(&merge->fault, QRES_E_ARG,
+                     "would replace %" PRIu64 " rows by only %" PRIu64
+                     "; use --update to correct single rows, check the new "
+                     "rows for a stray timestamp, or specify the time range",
+                     deleted, added);
 }

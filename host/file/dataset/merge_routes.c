@@ -525,7 +525,6 @@ static int route_row(void *context, const struct merge_row *row,
                     ? series->covering.count
                     : 1;
         files = series->covering.items + series->covering.count - count;
-        routes->has_overlaps |= series->covering.count > 1;
     }
     *part = name_table_add(
         &router->sets,
@@ -689,12 +688,11 @@ int routes_check_calendar(struct routes *routes) {
             if (file->series != i &&
                 series[file->series].family == series[i].family &&
                 routes_spans_overlap(&file->span, &series[i].added)) {
-                return merge_notice(
-                    routes->merge,
-                    DATASET_WARNING
-                    "added rows to another partition than that of %.160s, "
-                    "which covers their time and may have them too; check "
-                    "their partition keys",
+                return fault_set(
+                    &routes->merge->fault, QRES_E_ARG,
+                    "would add rows to another partition than that of %.80s, "
+                    "which covers their time; check their partition keys, or "
+                    "merge into one file",
                     file->member.path);
             }
         }

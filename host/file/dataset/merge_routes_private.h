@@ -54,7 +54,6 @@ struct routes {
     ARRAY(struct merge_member) pieces; /* the new rows for one set of files */
     struct output scratch;             /* of the pieces */
     uint64_t timed_rows;               /* new ones with a timestamp */
-    bool has_overlaps;                 /* a new row is within several files */
     uint32_t shadowed_keys; /* bit i: a stored column of that name differs */
     /* As the stored files have them: */
     char time_name[128];

@@ -15,23 +15,6 @@
 
 /* March 1973: beyond 20250601 as seconds, and today's seconds as ms. */
 #define MERGE_EARLY_NS INT64_C(100000000000000000)
-/* 2^64 divided by the golden ratio. */
-#define MERGE_HASH_FACTOR UINT64_C(0x9e3779b97f4a7c15)
-
-/* Rows that are equal except for their labels. */
-struct equal_rows {
-    struct merge_label latest; /* with a value */
-    uint32_t previous_value;
-    uint32_t first_value;
-    bool is_distinct; /* their labels differ within a frame */
-};
-
-/* A duplicate, unless its equal_rows turn out to be distinct. */
-struct relabelled_row {
-    int64_t number;
-    uint32_t equals;
-    bool has_label;
-};
 
 struct row_selector {
     struct merge_job *merge;
@@ -43,16 +26,12 @@ struct row_selector {
     struct merge_update update;
     const struct merge_periods *periods; /* that are replaced */
     const struct merge_gap *gap;         /* of these, with deleted rows */
-    uint64_t gap_rows;
     struct row_queue candidates;
     struct qres_buffer record;
-    bool has_labels;
-    bool omits_labels;                       /* from the bytes of the rows */
-    bool ignores_labels;                     /* in this search for duplicates */
-    ARRAY(struct equal_rows) equals;         /* with one time and checksum */
-    ARRAY(struct relabelled_row) relabelled; /* likewise */
-    bool drops_labels;
-    bool keeps_equal_rows;
+    /* Of the candidates with one time and checksum: */
+    struct name_table labelled;  /* the number of a distinct row, and a label */
+    struct u32_array labels;     /* the first of each distinct row; or 0 */
+    bool omits_labels;           /* from the result */
     struct row_queue duplicates; /* by their `number` */
     struct queued_row kept;      /* the last candidate that is no duplicate */
     /* At some timestamp, two inputs have: */
@@ -157,15 +136,8 @@ static int queue_candidate(void *visitor, const struct merge_row *row) {
     }
     record->size = 0;
     RETURN_IF_ERROR(qres_buffer_put(record, row->bytes.text, size));
-    if (selector->ignores_labels) {
-        RETURN_IF_ERROR(
-            qres_buffer_put(record, &row->label, sizeof row->label));
-    } else if (row->label.value != 0) {
-        RETURN_IF_ERROR(qres_buffer_varint(record, row->label.value));
-        size = record->size;
-        selector->has_labels = true;
-        selector->omits_labels |= row->ignored_size == 0;
-    }
+    RETURN_IF_ERROR(qres_buffer_put(record, &row->label, sizeof row->label));
+    selector->omits_labels |= row->label != 0 && row->ignored_size == 0;
     queued.rank = qres_crc32c(0, record->data, size);
     queued.size = (uint32_t)record->size;
     return row_queue_add(&selector->candidates, queued, record->data,
@@ -179,39 +151,29 @@ static int add_duplicate(struct row_selector *selector, int64_t number) {
                          (const uint8_t *)"", &selector->merge->fault);
 }
 
-/* Rows that repeat a label need no entry: the first search has found them. */
-static int compare_row_label(struct row_selector *selector, uint32_t index,
-                             struct merge_label label, int64_t number) {
-    const struct relabelled_row row = {number, index, label.value != 0};
-    const struct equal_rows first = {label, label.value, label.value, false};
-    struct equal_rows *equals;
+/* Rows with different labels are distinct; one without a label equals any. */
+static int match_row_label(struct row_selector *selector, uint32_t index,
+                           uint32_t label, bool *is_new) {
+    const uint32_t pair[2] = {index, label};
+    uint32_t count = selector->labelled.count;
+    uint32_t *first;
+    uint32_t number;
 
-    if (index == selector->equals.count) {
-        return ARRAY_PUSH(&selector->equals, first);
+    *is_new = index == selector->labels.count;
+    if (*is_new) {
+        return ARRAY_PUSH(&selector->labels, label);
     }
-    equals = &selector->equals.items[index];
-    equals->is_distinct |= merge_labels_distinguish(equals->latest, label);
-    selector->keeps_equal_rows |= equals->is_distinct;
-    equals->latest = row.has_label ? label : equals->latest;
-    if (equals->is_distinct || label.value == equals->first_value ||
-        label.value == equals->previous_value) {
+    first = &selector->labels.items[index];
+    *first = *first != 0 ? *first : label;
+    if (label == 0 || label == *first) {
         return QRES_OK;
     }
-    equals->previous_value = label.value;
-    return ARRAY_PUSH(&selector->relabelled, row);
-}
-
-static int settle_relabelled_rows(struct row_selector *selector) {
-    for (size_t i = 0; i < selector->relabelled.count; i++) {
-        const struct relabelled_row *row = &selector->relabelled.items[i];
-
-        if (!selector->equals.items[row->equals].is_distinct) {
-            selector->drops_labels |= row->has_label;
-            RETURN_IF_ERROR(add_duplicate(selector, row->number));
-        }
-    }
-    selector->equals.count = selector->relabelled.count = 0;
-    return QRES_OK;
+    number =
+        name_table_add(&selector->labelled,
+                       (struct qres_cell){(const uint8_t *)pair, sizeof pair});
+    *is_new = number == count;
+    selector->merge->needs_index |= selector->omits_labels;
+    return number != NAME_NONE ? QRES_OK : QRES_E_MEMORY;
 }
 
 /* `seen` has the distinct rows with the same time and checksum. */
@@ -219,24 +181,22 @@ static int note_if_duplicate(struct row_selector *selector,
                              struct name_table *seen,
                              const struct queued_row *row,
                              const uint8_t *bytes) {
-    struct merge_label label;
-    size_t size = row->size - (selector->ignores_labels ? sizeof label : 0);
-    uint32_t count = seen->count;
+    uint32_t label;
+    size_t size = row->size - sizeof label;
     uint32_t index = name_table_add(seen, (struct qres_cell){bytes, size});
+    bool is_new;
 
     if (index == NAME_NONE) {
         return QRES_E_MEMORY;
     }
-    if (selector->ignores_labels) {
-        memcpy(&label, bytes + size, sizeof label);
-        return compare_row_label(selector, index, label, (int64_t)row->arrival);
-    }
+    memcpy(&label, bytes + size, sizeof label);
+    RETURN_IF_ERROR(match_row_label(selector, index, label, &is_new));
     if (selector->kept.origin != 0 && selector->kept.origin != row->origin &&
         selector->kept.time_ns == row->time_ns) {
-        selector->inputs_differ |= index == count && row->time_ns != 0;
-        selector->inputs_agree |= index != count;
+        selector->inputs_differ |= is_new && row->time_ns != 0;
+        selector->inputs_agree |= !is_new;
     }
-    if (index != count) {
+    if (!is_new) {
         return add_duplicate(selector, (int64_t)row->arrival);
     }
     selector->kept = *row;
@@ -256,7 +216,8 @@ static int list_duplicates(struct row_selector *selector) {
     while (result == QRES_OK && (row = row_queue_peek(queue, &bytes)) != NULL) {
         if (row->time_ns != previous.time_ns || row->rank != previous.rank) {
             name_table_free(&seen);
-            result = settle_relabelled_rows(selector);
+            name_table_free(&selector->labelled);
+            selector->labels.count = 0;
         }
         previous = *row;
         if (result == QRES_OK && row->origin != 0) {
@@ -272,8 +233,8 @@ static int list_duplicates(struct row_selector *selector) {
     }
     name_table_free(&seen);
     row_queue_free(queue);
-    *queue = (struct row_queue){.budget = merge->rows.budget};
-    return result == QRES_OK ? settle_relabelled_rows(selector) : result;
+    *queue = (struct row_queue){0};
+    return result;
 }
 
 /* ---- the result --------------------------------------------------------- */
@@ -307,25 +268,15 @@ static void note_deleted_row(struct row_selector *selector,
         MERGE_HASH_FACTOR;
     time_span_include(&merge->deleted, &row->moment);
     selector->deletes_recent |= row->moment.clock_ns >= MERGE_EARLY_NS;
-    selector->gap_rows += gap != NULL;
-    if (gap != NULL && (selector->gap == NULL || gap->is_stray)) {
-        selector->gap = gap;
-    }
+    selector->gap = selector->gap != NULL ? selector->gap : gap;
 }
 
 static int drop_duplicate(struct row_selector *selector,
-                          const struct merge_row *row, int64_t number) {
+                          const struct merge_row *row) {
     struct merge_job *merge = selector->merge;
-    const struct queued_row *duplicate;
-    const uint8_t *unused;
 
     merge->result.duplicate_rows++;
-    /* Both searches may have found it. */
-    while ((duplicate = row_queue_peek(&selector->duplicates, &unused)) !=
-               NULL &&
-           duplicate->time_ns == number) {
-        RETURN_IF_ERROR(row_queue_pop(&selector->duplicates, &merge->fault));
-    }
+    RETURN_IF_ERROR(row_queue_pop(&selector->duplicates, &merge->fault));
     return merge_share_of(merge)->is_probe
                ? ARRAY_PUSH(&merge->inputs[row->input].member->duplicates,
                             row->position)
@@ -411,7 +362,7 @@ static int queue_result_row(void *visitor, const struct merge_row *row) {
     selector->number++;
     selector->new_rows += row->input != 0 && merge_has_sort_key(row);
     if (duplicate != NULL && duplicate->time_ns == number) {
-        return drop_duplicate(selector, row, number);
+        return drop_duplicate(selector, row);
     }
     selector->timeless_rows += !merge_has_sort_key(row);
     selector->outside_rows += replaces && selector->has_range &&
@@ -455,18 +406,16 @@ static int check_span_ends(struct merge_job *merge,
                          "name both columns with --time, or supply all "
                          "rows of these days");
     }
-    return merge_notice(merge,
-                        DATASET_WARNING
-                        "had more rows at the first or last timestamp of "
-                        "%.200s than that file, and all of them were replaced; "
-                        "--update with --key keeps those of other sensors",
-                        input->path);
+    return fault_set(&merge->fault, QRES_E_ARG,
+                     "has more rows at the first or last timestamp of %.60s "
+                     "than that file; keep those of other sensors with --key, "
+                     "or specify --from and --to",
+                     input->path);
 }
 
 /* A directory compares the numbers of rows for all of its files. */
 static int check_replacement(const struct row_selector *selector) {
     struct merge_job *merge = selector->merge;
-    size_t notice_count = merge->notices.count;
 
     if (selector->plan->range_action != QRES_RANGE_REPLACE) {
         return QRES_OK;
@@ -475,16 +424,10 @@ static int check_replacement(const struct row_selector *selector) {
         RETURN_IF_ERROR(check_span_ends(merge, &merge->inputs[i]));
     }
     if (merge->request.share == NULL) {
-        RETURN_IF_ERROR(merge_check_ratio(
-            merge, selector->new_rows, merge->notices.count != notice_count));
+        RETURN_IF_ERROR(merge_check_ratio(merge, selector->new_rows));
     }
-    /* A few scattered corrections have only ever given a warning. */
-    return selector->gap == NULL
-               ? QRES_OK
-               : merge_check_gap(merge, selector->gap, selector->gap_rows,
-                                 merge->request.share != NULL ||
-                                     merge->result.deleted_rows <=
-                                         2 * selector->new_rows);
+    return selector->gap == NULL ? QRES_OK
+                                 : merge_refuse_gap(merge, selector->gap);
 }
 
 static const char *name_key_field(const void *file, uint32_t field) {
@@ -534,7 +477,6 @@ static int choose_key_columns(struct merge_job *merge) {
 int merge_note_input(struct merge_job *merge, size_t index,
                      const struct qres_file *file, const uint32_t *places) {
     const struct qres_file *first = merge->first;
-    bool is_noted = merge->partial_path != NULL;
     bool is_given[QRES_COLUMNS_MAX] = {false};
 
     RETURN_IF_ERROR(merge_note_times(merge, index, file, places));
@@ -562,8 +504,7 @@ int merge_note_input(struct merge_job *merge, size_t index,
                              "lacks the key column \"%.80s\"; add it",
                              first->fields[i].name);
         }
-        if (!is_noted && i != frame_note_row_numbers(first) &&
-            merge->lacked_count++ == 0) {
+        if (merge->partial_path == NULL && i != frame_note_row_numbers(first)) {
             merge->partial_path = merge->blamed;
             merge->lacked_name = first->fields[i].name;
         }
@@ -586,24 +527,11 @@ static int report_selection(const struct row_selector *selector) {
 
     merge_describe_deletion(merge, &merge->deleted);
     if (merge->partial_path != NULL && merge->result.deleted_rows != 0) {
-        bool is_one = merge->lacked_count == 1;
-
-        if (merge->request.plan.updates != 0 && merge->is_in_place) {
-            merge->blamed = merge->partial_path;
-            return fault_set(&merge->fault, QRES_E_DATA,
-                             "lacks the column \"%.80s\", which the update "
-                             "would erase in the matching rows; supply whole "
-                             "rows, or write to another file",
-                             merge->lacked_name);
-        }
-        RETURN_IF_ERROR(merge_notice(
-            merge,
-            DATASET_WARNING "%.160s lacks %" PRIu32
-                            " column%s \"%.80s\", which %s now null in "
-                            "the rows that it replaced",
-            merge->partial_path, merge->lacked_count,
-            is_one ? "," : "s, such as", merge->lacked_name,
-            is_one ? "is" : "are"));
+        merge->blamed = merge->partial_path;
+        return fault_set(&merge->fault, QRES_E_DATA,
+                         "lacks the column \"%.80s\", which would be erased in "
+                         "the replaced rows; add it, even if it is empty",
+                         merge->lacked_name);
     }
     if (timeless != 0 && merge_needs_times(merge)) {
         bool warns = false;
@@ -629,35 +557,6 @@ static int walk_merged_rows(struct row_selector *selector,
     return selector->plan->updates != 0
                ? merge_update_walk(&selector->update, visit, selector)
                : source->walk(source->context, 0, visit, selector);
-}
-
-/* One search for both kinds would hold all labels of equal rows in memory. */
-static int find_duplicate_rows(struct row_selector *selector,
-                               const struct merge_source *source) {
-    RETURN_IF_ERROR(walk_merged_rows(selector, source, queue_candidate));
-    RETURN_IF_ERROR(list_duplicates(selector));
-    if (!selector->has_labels) {
-        return QRES_OK;
-    }
-    selector->ignores_labels = true;
-    RETURN_IF_ERROR(walk_merged_rows(selector, source, queue_candidate));
-    RETURN_IF_ERROR(list_duplicates(selector));
-    selector->merge->needs_index =
-        selector->keeps_equal_rows && selector->omits_labels;
-    if (selector->drops_labels) {
-        RETURN_IF_ERROR(
-            merge_notice(selector->merge, DATASET_WARNING
-                         "removed rows that differ from those of an earlier "
-                         "input or append only in their unnamed index; name "
-                         "the index if it identifies rows"));
-    }
-    return selector->keeps_equal_rows
-               ? merge_notice(
-                     selector->merge, DATASET_WARNING
-                     "kept rows that differ only in their unnamed index; to "
-                     "remove them, write the frame again after "
-                     "reset_index(drop=True), and repeat the merge")
-               : QRES_OK;
 }
 
 static int check_time_columns(struct row_selector *selector,
@@ -698,7 +597,8 @@ static int prepare_selection(struct row_selector *selector,
         RETURN_IF_ERROR(merge_update_open(&selector->update, merge, source));
     }
     if (is_unique) {
-        RETURN_IF_ERROR(find_duplicate_rows(selector, source));
+        RETURN_IF_ERROR(walk_merged_rows(selector, source, queue_candidate));
+        RETURN_IF_ERROR(list_duplicates(selector));
         RETURN_IF_ERROR(source->may_copy ? merge_settle_groups(merge)
                                          : QRES_OK);
     }
@@ -856,17 +756,17 @@ int merge_select_rows(struct merge_job *merge,
     merge->is_unchanged = needs_no_result(merge);
     if (result == QRES_OK && share->is_probe && selector.inputs_agree &&
         selector.inputs_differ) {
-        result = merge_notice(
-            merge, DATASET_WARNING
-            "removed rows that other files repeat, although they differ at "
-            "other timestamps; if they hold different sensors, undo this, and "
-            "merge each file by itself");
+        merge->blamed = merge->target;
+        result = fault_set(&merge->fault, QRES_E_ARG,
+                           "other files repeat some of its rows but differ at "
+                           "other timestamps, as those of other sensors do; "
+                           "merge each file by itself, or all into one");
     }
     row_queue_free(&selector.candidates);
     row_queue_free(&selector.duplicates);
     qres_buffer_free(&selector.record);
-    ARRAY_FREE(&selector.equals);
-    ARRAY_FREE(&selector.relabelled);
+    name_table_free(&selector.labelled);
+    ARRAY_FREE(&selector.labels);
     merge_update_close(&selector.update);
     return result;
 }

@@ -171,29 +171,12 @@ static int append_all_inputs(struct merge_stage *stage,
 
 /* ---- joining ------------------------------------------------------------ */
 
-/* Such text, perhaps a calibration, must not vanish from its only copy. */
-static int report_dropped_text(struct merge_job *merge,
-                               const struct merge_input *input,
-                               bool has_wrapper) {
-    const char *what = has_wrapper ? "JSON object around the array"
-                                   : "notes next to repeated header rows";
-
-    return input->is_target
-               ? fault_set(&merge->fault, QRES_E_DATA,
-                           "rewriting in place would lose the %s; merge into "
-                           "another output file",
-                           what)
-               : merge_notice(merge, DATASET_WARNING "dropped the %s of %.200s",
-                              what, input->path);
-}
-
 static int join_input(struct merge_stage *stage, struct merge_job *merge,
                       struct joined *joined, size_t index) {
     struct merge_input *input = &merge->inputs[index];
     const struct joined_part *part = &joined->parts[index];
     uint64_t first_row = stage->bypass.next_row;
     struct qres_file *file = NULL;
-    uint64_t expected;
     int result;
 
     merge->blamed = input->path;
@@ -208,7 +191,6 @@ static int join_input(struct merge_stage *stage, struct merge_job *merge,
     }
     qres_file_close(file);
     RETURN_IF_ERROR(result);
-    expected = stage->bypass.next_row - first_row;
     input->row_count = part->table.rows;
     stage->bypass.next_row = first_row + input->row_count;
     if (part->table.is_truncated &&
@@ -217,16 +199,17 @@ static int join_input(struct merge_stage *stage, struct merge_job *merge,
                          "the last line ends in mid-row; complete or remove "
                          "it, or compress the file before merging it");
     }
-    if (part->table.drops_notes || stage->bypass.has_wrapper) {
-        RETURN_IF_ERROR(
-            report_dropped_text(merge, input, stage->bypass.has_wrapper));
+    /* Such text, perhaps a calibration, must not vanish from its only copy. */
+    if (input->is_target &&
+        (part->table.drops_notes || stage->bypass.has_wrapper)) {
+        return fault_set(&merge->fault, QRES_E_DATA,
+                         "rewriting in place would lose the %s; merge into "
+                         "another output file",
+                         stage->bypass.has_wrapper
+                             ? "JSON object around the array"
+                             : "notes next to repeated header rows");
     }
-    return expected <= input->row_count
-               ? QRES_OK
-               : merge_notice(merge,
-                              "dropped %" PRIu64
-                              " blank or repeated header lines of %.200s",
-                              expected - input->row_count, input->path);
+    return QRES_OK;
 }
 
 /* Continues a line with the names or the units of the new fields. */

@@ -665,6 +665,13 @@ static int64_t read_merge_result(void *context, uint64_t offset, void *out,
     return platform_read_at(result->fd, out, size, offset);
 }
 
+/* Whether the merge only adds rows to its target, as an append does. */
+static bool is_checked_append(const struct merge_job *merge) {
+    return merge->input_count > 1 && merge->inputs[0].is_target &&
+           !merge_edits_rows(merge) && !merge->request.adds_columns_only &&
+           merge->keys.count == 0 && merge->request.plan.replaces == 0;
+}
+
 int merge_verify_times(struct merge_job *merge) {
     const struct qres_options options = {.size = merge->out.size,
                                          .read = read_merge_result,
@@ -673,6 +680,11 @@ int merge_verify_times(struct merge_job *merge) {
     struct time_span written = {0};
     struct qres_file *file;
 
+    if (is_checked_append(merge)) {
+        merge->blamed = merge->target;
+        RETURN_IF_ERROR(dataset_check_append(
+            merge->target, &options, merge->inputs[0].row_count, fault));
+    }
     if (merge_needs_times(merge) ? merge->times.kept.known == 0
                                  : !merge->times.has_other_formats) {
         return QRES_OK;
@@ -715,7 +727,7 @@ void merge_survey_row(struct merge_survey *survey,
     }
 }
 
-/* A clock time is compared as UTC, which only an offset of 0 makes likely. */
+/* A clock time would be compared as UTC. */
 static int check_zones(struct merge_job *merge,
                        const struct merge_survey *survey,
                        const struct qres_moment range[2]) {
@@ -729,21 +741,16 @@ static int check_zones(struct merge_job *merge,
                          "their clock shows it, without an offset",
                          merge->deletion.time_name);
     }
-    if (survey->has_offset && (merge_corrects_rows(merge) ||
-                               range[0].has_zone || range[1].has_zone)) {
+    if ((survey->has_offset && (range[0].has_zone || range[1].has_zone)) ||
+        (survey->has_zone &&
+         (merge_corrects_rows(merge) || merge->request.plan.sorts != 0))) {
         return fault_set(
             &merge->fault, QRES_E_ARG,
             "only some timestamps in column \"%.40s\" have a UTC offset; add "
             "the missing offsets, or delete a time range that has none",
             merge->deletion.time_name);
     }
-    return survey->has_zone && (merge_corrects_rows(merge) ||
-                                merge->request.plan.sorts != 0)
-               ? merge_notice(merge,
-                              "only some timestamps in column \"%.80s\" have a "
-                              "UTC offset, so the others count as UTC",
-                              merge->deletion.time_name)
-               : QRES_OK;
+    return QRES_OK;
 }
 
 int merge_check_survey(struct merge_job *merge,

@@ -316,7 +316,6 @@ static int read_typed_inputs(struct typed_merge *typed, size_t first_input,
         int result = merge_open_input(merge, i, &typed->file);
 
         typed->input = i;
-        typed->next_group = 0;
         result = result == QRES_OK ? read_typed_input(typed, step) : result;
         qres_rows_close(typed->values);
         qres_rows_close(typed->texts);
@@ -409,34 +408,23 @@ static void restore_input_clock(const struct typed_merge *typed, size_t row,
 /* The field with the input's row numbers, even if the result omits it. */
 static uint32_t find_label_field(const struct typed_merge *typed) {
     for (uint32_t i = 0; i < typed->file->info.field_count; i++) {
-        if (typed->places[i] == COLUMN_NONE ||
-            typed->places[i] == typed->row_numbers) {
+        if ((typed->places[i] == COLUMN_NONE ||
+             typed->places[i] == typed->row_numbers) &&
+            !merge_is_path_key(&typed->merge->inputs[typed->input].path_keys,
+                               i)) {
             return i;
         }
     }
     return COLUMN_NONE;
 }
 
-/* Call it for each row in order. Every append begins with a SCHEMA chunk. */
-static struct merge_label read_row_label(struct typed_merge *typed,
-                                         uint32_t field, size_t row) {
-    const struct group_index *index = &typed->file->printer.index;
-    const struct group_place *places = index->places.items;
+static uint32_t read_row_label(const struct typed_merge *typed, uint32_t field,
+                               size_t row) {
     const struct batch_view view = typed_merge_view(typed->values, field);
     const struct series_value value =
         batch_value_at(&view.type, view.cells, row);
 
-    while (typed->next_group < index->places.count &&
-           places[typed->next_group].first_row <= typed->first_row + row) {
-        size_t at = typed->next_group++;
-
-        typed->frame += at == 0 || (typed->texts == NULL &&
-                                    places[at].group.schema_offset !=
-                                        places[at - 1].group.schema_offset);
-    }
-    return (struct merge_label){
-        value.type == SERIES_INTEGER ? (uint32_t)value.integer + 1 : 0,
-        typed->frame};
+    return value.type == SERIES_INTEGER ? (uint32_t)value.integer + 1 : 0;
 }
 
 static int visit_batch_rows(struct typed_merge *typed) {
@@ -822,7 +810,6 @@ int merge_typed_tables(struct merge_job *merge) {
     }
     typed->merge = merge;
     typed->row_numbers = frame_note_row_numbers(merge->first);
-    /* Each SCHEMA would begin a frame; see struct merge_label. */
     typed->trusts_first =
         merge_may_copy(merge) && typed->row_numbers == COLUMN_NONE;
     result = survey_typed_inputs(typed);

@@ -16,7 +16,7 @@ struct update_head {
     int64_t number;
     uint64_t position;
     uint64_t key_size;
-    struct merge_label label;
+    uint64_t label;
 };
 
 /* A candidate among those with one timestamp and checksum. */
@@ -26,7 +26,7 @@ struct update_match {
     uint32_t input;
     uint32_t key; /* in `keys` */
     uint32_t row; /* in `rows` */
-    struct merge_label label;
+    uint32_t label;
 };
 
 struct update_matcher {
@@ -38,8 +38,6 @@ struct update_matcher {
     struct name_table rows;
     int64_t last_stored; /* the greatest sort key of the first input */
     uint64_t early_rows; /* added, although they do not follow that */
-    bool mixes_labels;
-    bool matches_labels;
 };
 
 /* The origin of an edit is this, or the input of the replacing row. */
@@ -97,7 +95,7 @@ static int add_update_match(struct update_matcher *matcher,
     memcpy(&head, bytes, sizeof head);
     match.number = head.number;
     match.position = head.position;
-    match.label = head.label;
+    match.label = (uint32_t)head.label;
     match.key = name_table_add(
         &matcher->keys,
         (struct qres_cell){bytes + sizeof head, (size_t)head.key_size});
@@ -118,8 +116,8 @@ static int compare_match_keys(const void *left, const void *right) {
 }
 
 static int compare_match_labels(const void *left, const void *right) {
-    uint32_t a = ((const struct update_match *)left)->label.value;
-    uint32_t b = ((const struct update_match *)right)->label.value;
+    uint32_t a = ((const struct update_match *)left)->label;
+    uint32_t b = ((const struct update_match *)right)->label;
 
     return a != b ? (a > b) - (a < b) : compare_match_keys(left, right);
 }
@@ -127,11 +125,11 @@ static int compare_match_labels(const void *left, const void *right) {
 /* Whether an unnamed index distinguishes the stored ones among these rows. */
 static bool has_distinct_labels(const struct update_match *first,
                                 const struct update_match *last) {
-    struct merge_label latest = {0};
+    uint32_t latest = 0;
 
     for (const struct update_match *at = first; at <= last; at++) {
-        if (at->input == 0 && at->label.value != 0) {
-            if (merge_labels_distinguish(latest, at->label)) {
+        if (at->input == 0 && at->label != 0) {
+            if (latest != 0 && latest != at->label) {
                 return true;
             }
             latest = at->label;
@@ -195,10 +193,13 @@ static int replace_matches(struct update_matcher *matcher,
             .origin = stays ? last->input : EDIT_DROP,
             .size = stays ? (uint32_t)bytes.size : 0};
 
-        matcher->mixes_labels |=
-            at->label.value != 0 && at->label.value != first->label.value;
-        merge->result.overridden_rows +=
-            is_own && at->input != 0 && at->row != last->row;
+        if (at->input != 0 && at->row != last->row) {
+            merge->blamed = merge->inputs[at->input].path;
+            return fault_set(&merge->fault, QRES_E_ARG,
+                             "two new rows differ, but have the same timestamp "
+                             "and key; add the columns that tell them apart to "
+                             "--key, or merge one after the other");
+        }
         RETURN_IF_ERROR(row_queue_add(&matcher->update->edits, edit, bytes.text,
                                       &merge->fault));
     }
@@ -210,7 +211,7 @@ static bool sort_by_shared_labels(struct update_match *first, size_t count) {
     qsort(first, count, sizeof *first, compare_match_labels);
     for (size_t i = 1; i < count; i++) {
         if (first[i - 1].input == 0 && first[i].input != 0 &&
-            first[i - 1].label.value == first[i].label.value) {
+            first[i - 1].label == first[i].label) {
             return true;
         }
     }
@@ -234,16 +235,15 @@ static int resolve_update_key(struct update_matcher *matcher,
                              "apart to --key, or replace a time range",
                              first->number + 1, at->number + 1);
         }
-        is_by_label &= at->input == 0 || at->label.value != 0;
+        is_by_label &= at->input == 0 || at->label != 0;
     }
     if (!is_by_label ||
         !sort_by_shared_labels(first, (size_t)(last - first) + 1)) {
         return replace_matches(matcher, first, last, time);
     }
     /* The labels may name devices, whose rows must not overwrite each other. */
-    matcher->matches_labels = true;
     for (struct update_match *at = first; at <= last; at++) {
-        if (at == last || at[1].label.value != at->label.value) {
+        if (at == last || at[1].label != at->label) {
             RETURN_IF_ERROR(replace_matches(matcher, first, at, time));
             first = at + 1;
         }
@@ -302,29 +302,6 @@ static int find_update_edits(struct update_matcher *matcher) {
     RETURN_IF_ERROR(
         source->walk(source->context, 0, queue_update_candidate, matcher));
     RETURN_IF_ERROR(match_update_candidates(matcher));
-    if (matcher->mixes_labels) {
-        RETURN_IF_ERROR(
-            merge_notice(merge, DATASET_WARNING
-                         "matched rows that differ in their unnamed index; add "
-                         "it to --key if it identifies rows"));
-    }
-    if (matcher->matches_labels) {
-        RETURN_IF_ERROR(merge_notice(
-            merge, DATASET_WARNING
-            "also matched rows by their unnamed index, because stored rows "
-            "differ only in it; if it holds row numbers, repeat the merge "
-            "after reset_index(drop=True) on the new rows"));
-    }
-    if (merge->result.overridden_rows != 0) {
-        RETURN_IF_ERROR(
-            merge_notice(merge,
-                         DATASET_WARNING
-                         "dropped %" PRIu64
-                         " new row%s for a later one with the same timestamp "
-                         "and key; check that --key is complete",
-                         merge->result.overridden_rows,
-                         merge->result.overridden_rows == 1 ? "" : "s"));
-    }
     return matcher->early_rows == 0
                ? QRES_OK
                : merge_notice(

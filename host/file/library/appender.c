@@ -134,6 +134,10 @@ int appender_fold(struct qres_appender *appender, bool all,
     return result;
 }
 
+void appender_check_with(struct qres_appender *appender, append_check *check) {
+    appender->wish.check = check;
+}
+
 int appender_begin(struct qres_appender *appender, uint8_t kind,
                    uint8_t head_lines, struct fault *fault) {
     int result = appender_fold(appender, true, fault);

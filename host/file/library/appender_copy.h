@@ -10,7 +10,10 @@
 
 struct ArrowArrayStream;
 struct fault;
+struct file_growth;
 struct table_plan;
+
+typedef int append_check(struct file_growth *growth, struct fault *fault);
 
 /*
  * Raises bounds[places[i]] to the largest error bound of each field i of a
@@ -32,10 +35,18 @@ void appender_expect_rows(struct qres_appender *appender, uint64_t count);
 /* Sets the `plan` of its pack jobs, which must outlive the appender. */
 void appender_share_plan(struct qres_appender *appender,
                          struct table_plan *plan);
-/* qres_arrow_write of a new file, with such a bound per column; or NULL. */
+/* Sets the `check` of its pack jobs. */
+void appender_check_with(struct qres_appender *appender, append_check *check);
+
+struct arrow_copy {
+    const double *bounds; /* of a new file, one per column; or NULL */
+    append_check *check;  /* or NULL */
+};
+
+/* qres_arrow_write with these settings. */
 int arrow_import_copy(const char *path, struct ArrowArrayStream *stream,
                       const struct qres_plan *plan,
-                      const struct qres_options *options, const double *bounds,
-                      struct qres_error *error);
+                      const struct qres_options *options,
+                      const struct arrow_copy *copy, struct qres_error *error);
 
 #endif

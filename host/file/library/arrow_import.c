@@ -436,8 +436,8 @@ static int drain_arrow_stream(struct arrow_import *import,
 
 int arrow_import_copy(const char *path, struct ArrowArrayStream *stream,
                       const struct qres_plan *plan,
-                      const struct qres_options *options, const double *bounds,
-                      struct qres_error *error) {
+                      const struct qres_options *options,
+                      const struct arrow_copy *copy, struct qres_error *error) {
     struct ArrowSchema schema = {0};
     struct arrow_import *import = NULL;
     struct fault fault = {0};
@@ -457,9 +457,11 @@ int arrow_import_copy(const char *path, struct ArrowArrayStream *stream,
     }
     result = arrow_import_open(&import, path, &schema, plan, options, error);
     if (result == QRES_OK) {
-        for (uint32_t i = 0; bounds != NULL && i < import->plan.count; i++) {
-            appender_keep_bound(import->appender, i, bounds[i]);
+        for (uint32_t i = 0; copy->bounds != NULL && i < import->plan.count;
+             i++) {
+            appender_keep_bound(import->appender, i, copy->bounds[i]);
         }
+        appender_check_with(import->appender, copy->check);
         result =
             report_arrow_import(import, drain_arrow_stream(import, stream));
     }
@@ -472,5 +474,6 @@ int qres_arrow_write(const char *path, struct ArrowArrayStream *stream,
                      const struct qres_plan *plan,
                      const struct qres_options *options,
                      struct qres_error *error) {
-    return arrow_import_copy(path, stream, plan, options, NULL, error);
+    return arrow_import_copy(path, stream, plan, options,
+                             &(struct arrow_copy){0}, error);
 }

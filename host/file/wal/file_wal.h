@@ -168,6 +168,14 @@ void row_tail_close(struct row_tail *tail);
  * it, never both.
  */
 
+/* Chunks that are about to be written at `offset` of an existing file. */
+struct file_growth {
+    const char *path;
+    const struct input *file;
+    uint64_t offset;
+    struct qres_cell chunks;
+};
+
 /*
  * Puts rows at the end of the file of that path, which is made if it is not
  * there. On an error, file and tail are as they were. If even the rollback

@@ -139,6 +139,12 @@ int fold_rows(const char *path, struct row_tail *tail,
     if (result == QRES_OK) {
         result = grow_pack(rows, &file, wish, &made, &offset, fault);
     }
+    if (result == QRES_OK && wish->check != NULL && file.size != 0) {
+        struct file_growth growth = {
+            path, &file, offset, {made.memory, (size_t)made.size}};
+
+        result = wish->check(&growth, fault);
+    }
     if (result == QRES_OK) {
         result = write_file(path, tail, &made, offset, fault);
     }

@@ -20,6 +20,7 @@
 #include "time_check.h"
 #include "typed_page.h"
 
+struct file_growth;
 struct format_entry;
 struct qres_encoder;
 struct qres_quantum;
@@ -144,6 +145,8 @@ struct pack_job {
     const double *kept_bounds;    /* [columns] of copied values; or NULL */
     const struct format_entry *imported; /* reads the input; or NULL */
     struct table_plan *plan; /* applied, and renewed at the end; or NULL */
+    /* May refuse the chunks before fold_rows appends them; or NULL. */
+    int (*check)(struct file_growth *growth, struct fault *fault);
 };
 
 #define PACK_NO_RECORD UINT64_MAX

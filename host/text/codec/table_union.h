@@ -66,8 +66,7 @@ struct qres_union_part {
     uint32_t kept_head_end; /* of header lines that stay as rows; or 0 */
     bool is_empty;          /* it has no columns, and brings nothing */
     bool is_clean;          /* its rows may stay as they are spelled */
-    bool is_titled;    /* other lines above its header than the union has */
-    bool is_truncated; /* its last line is incomplete, and is dropped */
+    bool is_truncated; /* its last line is unfinished, and becomes a comment */
     bool has_only_rows;
     bool drops_notes; /* other text around a repeated header row */
     bool has_known_names;

@@ -195,24 +195,6 @@ static struct qres_cell title_of(const struct qres_dialect *dialect) {
                                                       : dialect->head.size};
 }
 
-static bool has_other_title(const struct qres_union *table,
-                            const struct qres_dialect *dialect) {
-    struct qres_cell own = qres_line_unmarked(title_of(dialect));
-    struct qres_cell title = qres_line_unmarked(
-        title_of(&table->layouts.items[table->titled].dialect));
-    size_t own_at = 0;
-    size_t at = 0;
-
-    while (own_at < own.size) {
-        if (at == title.size ||
-            !qres_cell_same(qres_text_next_line(own, &own_at),
-                            qres_text_next_line(title, &at))) {
-            return true;
-        }
-    }
-    return own.size != 0 && at != title.size;
-}
-
 /* ---- its columns --------------------------------------------------------- */
 
 static struct qres_cell first_row_of(const struct union_rows *rows,
@@ -536,8 +518,6 @@ static int read_joined_table(struct qres_union *table, struct union_rows *rows,
     }
     rows->part.has_known_names = count_known(table, dialect) != 0;
     rows->part.head_size = (uint32_t)dialect->head.size;
-    rows->part.is_titled =
-        recent != NULL && !is_repeated && has_other_title(table, dialect);
     if (!dialect->header && table->columns.count != 0) {
         RETURN_IF_ERROR(match_positions(table, rows, own));
         return union_rows_check(rows, dialect, false);

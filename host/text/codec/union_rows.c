@@ -159,6 +159,22 @@ static int put_joined_row(struct qres_union_feed *feed,
     return QRES_OK;
 }
 
+/* Readers skip a comment, so a reading that was cut is kept but not used. */
+static int put_unfinished_line(struct qres_union_feed *feed,
+                               struct qres_cell line) {
+    struct qres_buffer comment = {0};
+    int result = qres_buffer_put(&comment, "# ", 2);
+
+    if (result == QRES_OK) {
+        result = qres_buffer_put(&comment, line.text, line.size);
+    }
+    if (result == QRES_OK) {
+        result = qres_cell_put_quoted(&feed->out, qres_buffer_view(&comment));
+    }
+    qres_buffer_free(&comment);
+    return result == QRES_OK ? end_joined_row(feed->table, &feed->out) : result;
+}
+
 /* ---- lines --------------------------------------------------------------- */
 
 /*
@@ -235,6 +251,12 @@ static int visit_joined_line(void *context, enum qres_tracked_kind kind,
     part->is_truncated = dialect->header && rows->guard.is_truncated &&
                          (rows->has_full_row || rows->guard.next > 2);
     part->drops_notes |= kind == QRES_TRACKED_HEAD && is_new_note(rows);
+    part->is_truncated |= kind == QRES_TRACKED_EXTRA && width > 1 &&
+                          qres_extra_classify(dialect, rows->guard.tracked) ==
+                              QRES_EXTRA_UNFINISHED;
+    if (part->is_truncated && rows->feed != NULL) {
+        return put_unfinished_line(rows->feed, rows->guard.tracked);
+    }
     if (kind == QRES_TRACKED_HEAD || part->is_truncated ||
         repeats_kept_head(rows, line) ||
         (kind == QRES_TRACKED_EXTRA && width > 1)) {
