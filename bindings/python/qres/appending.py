@@ -76,7 +76,7 @@ def check_zones(column: Column, target: Target) -> None:
 
 def fit_times(column: Column, target: Target) -> None:
     written = text_of(lib.qres_file_info(target.file.file).fields[target.place].zone)
-    column.zone = (written or column.zone) if target.field.zone else None
+    column.zone = written or (column.zone if target.field.zone else None)
     # One timestamp outside the range of nanoseconds makes the column microseconds.
     if target.kind == lib.QRES_TIME_US:
         column.values = target.cast(column.values, np.dtype("M8[us]"))

@@ -415,7 +415,7 @@ def test_invalid_hours_are_not_kept_silently(tmp_path):
     periods(*[24] * 4, day=22, name="hour").to_csv(tmp_path / "b.csv", index=False)
     periods(25, day=27, name="hour").to_csv(tmp_path / "c.csv", index=False)
     command("compress", tmp_path / "b.csv", "-o", path, "--time-format", "%F %H")
-    command("append", path, tmp_path / "c.csv")
+    command("append", "-f", path, tmp_path / "c.csv")
     assert '"25"' in refusal(deleted, path, start="2024-10-27", stop="2024-10-28")
     assert '"25"' in refusal(deleted, path, tmp_path / "c.csv", replace_range=True)
     with warnings.catch_warnings(record=True) as caught:

@@ -15,7 +15,6 @@
 #include "column_role.h"
 #include "file_wal.h"
 #include "files_rows.h"
-#include "merge_routes_private.h"
 #include "number_text.h"
 
 /* ---- precision ---------------------------------------------------------- */
@@ -175,6 +174,13 @@ int dataset_extend_span(const struct qres_file *file, struct time_span *span,
     return result;
 }
 
+bool dataset_spans_overlap(const struct time_span *a,
+                           const struct time_span *b) {
+    return a->known != 0 && b->known != 0 &&
+           qres_moment_utc(&a->first) <= qres_moment_utc(&b->last) &&
+           qres_moment_utc(&b->first) <= qres_moment_utc(&a->last);
+}
+
 /* A search for the new rows among the stored ones. */
 struct repeat_check {
     struct qres_rows *rows;
@@ -254,7 +260,7 @@ static int find_repeats(struct repeat_check *check,
             ARRAY_SORT(&check->added, compare_u64s);
         }
         if (start < end &&
-            routes_spans_overlap(&groups->items[i].span, added)) {
+            dataset_spans_overlap(&groups->items[i].span, added)) {
             RETURN_IF_ERROR(hash_row_range(
                 check, (struct qres_row_group){0, start, end - start}, false));
         }
@@ -298,6 +304,17 @@ bool dataset_scales_to_unix_time(int64_t time_ns) {
     return time_ns >= UNIX_FIRST_NS && time_ns < UNIX_END_NS;
 }
 
+/* A typed table has checked its zone when it converted the rows. */
+static bool lacks_zone(const struct qres_file *file,
+                       const struct time_span *added) {
+    struct time_search first = {.from_ns = -QRES_MOMENT_FAR + 1,
+                                .to_ns = QRES_MOMENT_FAR - 1};
+
+    return file->printer.source.kind == SOURCE_CSV && added->known != 0 &&
+           !added->first.has_zone && search_times(file, 0, 1, &first) &&
+           first.found.known != 0 && first.found.first.has_zone;
+}
+
 static int check_new_rows(const struct qres_file *file, uint64_t first_row,
                           struct fault *fault) {
     /* Years that nanoseconds cannot hold stand for "never" or "unknown". */
@@ -318,6 +335,13 @@ static int check_new_rows(const struct qres_file *file, uint64_t first_row,
                          "the Unix times in column \"%.40s\" would mix units, "
                          "such as seconds and milliseconds; convert them, or "
                          "accept dates in 1970 with --force",
+                         added.counts.time_name);
+    }
+    if (first_row != 0 && lacks_zone(file, &added.found)) {
+        return fault_set(fault, QRES_E_DATA,
+                         "column \"%.40s\" has UTC offsets, but the new rows "
+                         "have none; add them, or count those rows as UTC with "
+                         "--force",
                          added.counts.time_name);
     }
     lacks_times = added.counts.unread_rows != 0 ||

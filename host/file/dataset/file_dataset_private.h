@@ -211,6 +211,8 @@ bool dataset_is_in_stream(const char *path);
 
 /* Whether a time lies in these years, at least if its unit is larger. */
 bool dataset_scales_to_unix_time(int64_t time_ns);
+bool dataset_spans_overlap(const struct time_span *a,
+                           const struct time_span *b);
 ARRAY_STRUCT(group_times_array, struct group_times);
 /* See selection_group_times. A table without timestamps gives no items. */
 int dataset_group_times(const struct qres_file *file, bool needs_order,

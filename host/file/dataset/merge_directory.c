@@ -589,7 +589,7 @@ static bool may_share_rows(const struct routed_file *a,
                            const struct routed_file *b) {
     return a != b && a->partition == b->partition &&
            ((a->has_timeless_rows && b->has_timeless_rows) ||
-            routes_spans_overlap(&a->span, &b->span));
+            dataset_spans_overlap(&a->span, &b->span));
 }
 
 /* A correction is not a duplicate of the row that it replaces. */

@@ -670,13 +670,6 @@ int routes_add_input(struct routes *routes, const char *path) {
                              : result;
 }
 
-bool routes_spans_overlap(const struct time_span *a,
-                          const struct time_span *b) {
-    return a->known != 0 && b->known != 0 &&
-           qres_moment_utc(&a->first) <= qres_moment_utc(&b->last) &&
-           qres_moment_utc(&b->first) <= qres_moment_utc(&a->last);
-}
-
 int routes_check_calendar(struct routes *routes) {
     const struct routed_series *series = routes->series.items;
 
@@ -687,7 +680,7 @@ int routes_check_calendar(struct routes *routes) {
 
             if (file->series != i &&
                 series[file->series].family == series[i].family &&
-                routes_spans_overlap(&file->span, &series[i].added)) {
+                dataset_spans_overlap(&file->span, &series[i].added)) {
                 return fault_set(
                     &routes->merge->fault, QRES_E_ARG,
                     "would add rows to another partition than that of %.80s, "

@@ -69,7 +69,6 @@ void routes_find_shadowed_keys(struct routes *routes, size_t index,
 int routes_group_files(struct routes *routes);
 /* Divides one table of new rows into pieces. */
 int routes_add_input(struct routes *routes, const char *path);
-bool routes_spans_overlap(const struct time_span *a, const struct time_span *b);
 /* Warns of new rows whose period is stored under other calendar keys. */
 int routes_check_calendar(struct routes *routes);
 void routes_close(struct routes *routes);

@@ -727,7 +727,7 @@ void merge_survey_row(struct merge_survey *survey,
     }
 }
 
-/* A clock time would be compared as UTC. */
+/* A clock time is compared as UTC, which only an offset of 0 makes likely. */
 static int check_zones(struct merge_job *merge,
                        const struct merge_survey *survey,
                        const struct qres_moment range[2]) {
@@ -741,14 +741,21 @@ static int check_zones(struct merge_job *merge,
                          "their clock shows it, without an offset",
                          merge->deletion.time_name);
     }
-    if ((survey->has_offset && (range[0].has_zone || range[1].has_zone)) ||
-        (survey->has_zone &&
-         (merge_corrects_rows(merge) || merge->request.plan.sorts != 0))) {
+    if (survey->has_offset && (merge_corrects_rows(merge) ||
+                               range[0].has_zone || range[1].has_zone)) {
         return fault_set(
             &merge->fault, QRES_E_ARG,
             "only some timestamps in column \"%.40s\" have a UTC offset; add "
             "the missing offsets, or delete a time range that has none",
             merge->deletion.time_name);
+    }
+    if (survey->has_zone && merge->request.plan.replaces == 0 &&
+        (merge_corrects_rows(merge) || merge->request.plan.sorts != 0)) {
+        return fault_set(&merge->fault, QRES_E_ARG,
+                         "only some timestamps in column \"%.40s\" have a UTC "
+                         "offset; add the missing offsets, or count those rows "
+                         "as UTC with --force",
+                         merge->deletion.time_name);
     }
     return QRES_OK;
 }

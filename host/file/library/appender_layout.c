@@ -314,10 +314,6 @@ int appender_put_text(struct qres_appender *appender,
     }
     if (result == QRES_OK) {
         value_printer_prepare(&layout->writer, batch, layout->printed);
-        for (uint32_t i = 0; i < layout->writer.count; i++) {
-            layout->printed[i].type.has_zone =
-                true; /* without one, it is UTC */
-        }
     }
     for (uint64_t row = 0; row < batch->row_count && result == QRES_OK; row++) {
         result = put_text_row(appender, batch->cells, row, fault);
