@@ -94,7 +94,8 @@ def apply(action, old, new, select):
 
 
 def by_library(action, paths, bounds, **options):
-    options |= {"delete": {"delete_range": bounds}, "update": {"key": ["sensor"]},
+    options |= {"delete": {"delete_range": bounds, "replace": True},
+                "update": {"key": ["sensor"]},
                 "replace": {"replace_range": True},
                 "replace range": {"replace_range": bounds}}[action]
     try:
@@ -105,7 +106,7 @@ def by_library(action, paths, bounds, **options):
 
 
 def by_command(action, paths, bounds):
-    words = [f"--{action.split()[0]}"]
+    words = [f"--{action.split()[0]}", *["--force"] * (action == "delete")]
     words += {"update": ["--key", "sensor"], "replace": []}.get(
         action, ["--from", bounds[0], "--to", bounds[1]])
     done = subprocess.run([sys.argv[2], "merge", "--json", *paths, *words],
