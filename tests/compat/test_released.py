@@ -42,7 +42,7 @@ def run(command, folder, program):
     """Digest of the output, and what there is to say if it is wrong."""
     path = f"{program.parent}:{os.environ['PATH']}"
     # These rows add a file's own rows to it, which now requires an option.
-    command = re.sub(r"qres (append|merge -q \S+ more.csv)", r"\g<0> -f", command)
+    command = re.sub(r"qres (append(?= )|merge -q \S+ more.csv)", r"\g<0> -f", command)
     done = subprocess.run(["sh", "-c", command], cwd=folder, timeout=1200,
                           env=dict(os.environ, PATH=path, LC_ALL="C"),
                           stdin=subprocess.DEVNULL, capture_output=True)

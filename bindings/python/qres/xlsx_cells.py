@@ -157,7 +157,7 @@ class Workbook:
         return str(self.scratch.read(end - start), "utf-8")
 
     def from_serial(self, days: float, kind: str) -> Any:
-        """A number in a date or time format. A smaller rest than ROUNDING_MS is noise."""
+        """A number in a date or time format. A rest below ROUNDING_MS is noise."""
         if not abs(days) < SERIAL_MAX - 1462 * (self.epoch.year == 1904) - 1e-8:
             return days
         exact = days * DAY_MS

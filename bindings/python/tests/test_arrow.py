@@ -170,8 +170,7 @@ def test_options(directory):
     for bound in (3, {"v": 3, "u": 3, "on": 3, "took": 3}):
         qres.write(path, table, max_error=bound, level="fast", threads=2,
                    progress=lambda *done: calls.append(done))
-        with noticed("overlap"):
-            qres.append(path, table[:999], max_error=bound, force=True)
+        qres.append(path, table[:999], max_error=bound, force=True)
         found, expected = qres.open(path).to_arrow(), pa.concat_tables(
             [table, table[:999]])
         assert found.schema == table.schema and calls
@@ -241,8 +240,7 @@ def test_append_to_text_table(directory):
     shutil.copyfile(STORED / "zones.qres", path)
     before = qres.open(path).to_polars()
     again = before[:3].with_columns(pl.col("took").dt.cast_time_unit("ms"))
-    with noticed("overlap"):
-        qres.append(path, again, force=True)
+    qres.append(path, again, force=True)
     assert_frame_equal(qres.open(path).to_polars(), pl.concat([before, before[:3]]))
 
 

@@ -13,7 +13,7 @@ import warnings
 import numpy as np
 import pyarrow.parquet
 import qres
-from frame_checks import noticed, run_module
+from frame_checks import run_module
 from test_reading import plain_and_compressed
 
 PADDED = b"satellites,site_no,level\n03,07090002,1\n11,07090003,low\n04,07090004,2\n"
@@ -117,10 +117,8 @@ def test_append_and_copy_time_of_day(directory):
     copied = qres.open(directory / "b.qres").timestamps()
     assert copied.astype("M8[s]").tolist() == STAMPS
     frame = qres.open(stored).to_pandas()
-    with noticed("overlap 2 stored rows"):
-        qres.append(stored, frame)
-    with noticed("timestamp"):  # the row has no date
-        qres.append(stored, {"Time": np.array([30], "m8[m]")})
+    qres.append(stored, frame, force=True)
+    qres.append(stored, {"Time": np.array([30], "m8[m]")}, force=True)  # no date
     fails("are timestamps", qres.append, stored,
           {"Time": np.array(["1970-01-01T00:30"], "M8[ns]")})
     assert qres.open(stored).to_pandas()["Time"].tolist() == TIMES * 2 + TIMES[:1]

@@ -11,7 +11,6 @@ import warnings
 from pathlib import Path
 
 import qres
-from frame_checks import noticed
 
 TREE, QRES = sys.argv[1:3]
 sys.path.insert(0, str(Path(TREE, "tests", "support")))
@@ -63,8 +62,7 @@ def check_same(folder, text, clean_text):
     subprocess.run([QRES, "compress", "-qf", clean, "-o", plain], check=True)
     more = qres.open(clean).to_pandas().tail(2).reset_index(drop=True)
     for target in packed, plain:
-        with noticed("overlap"):
-            qres.append(target, more)
+        qres.append(target, more, force=True)
     assert qres.open(packed).to_pandas().equals(qres.open(plain).to_pandas())
 
 

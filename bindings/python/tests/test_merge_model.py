@@ -130,7 +130,7 @@ def make_tables(draw, action):
     hours = range(first, first + draw.randint(1, 8))
     old = make_rows(draw, range(30), sensors, style, 0)
     if action == "update":
-        hours, sensors = draw.choices(range(33), k=len(hours)), draw.sample("abc", 2)
+        hours, sensors = draw.sample(range(33), len(hours)), draw.sample("abc", 2)
     new = make_rows(draw, hours, sensors, new_style, 1000)
     is_typed = draw.random() < 0.5
     store("a", old, style, others, is_typed)

@@ -8,7 +8,6 @@ import os
 import shutil
 import subprocess
 import sys
-import warnings
 from decimal import Decimal
 from pathlib import Path
 

@@ -19,7 +19,7 @@ import pandas as pd
 import polars as pl
 import pyarrow
 import qres
-from frame_checks import any_timestamps, noticed, read, rejected, run_module, same
+from frame_checks import any_timestamps, read, rejected, run_module, same
 
 TEXT_ROW_MAX, ROW_MAX = 1 << 20, 1 << 24
 
