@@ -50,6 +50,14 @@ def test_formats_and_extra_lines(folder):
             assert array.tolist() == [float(one) if one else None for one in cells]
 
 
+def test_appended_nulls_are_a_row_unlike_a_blank_row(folder):
+    path = compress(folder, "a,b\n1.5,2.5\n,\nTotal,2.5\n")
+    qres.append(path, {"a": np.array([np.nan, 3.5]), "b": np.array([np.nan, 4.5])})
+    with qres.open(path) as table:
+        assert len(table) == 3
+        assert table.to_numpy()["b"].tolist() == [2.5, None, 4.5]
+
+
 def test_rows_with_another_line_ending(folder):
     rows = [(f"2025-06-01T10:{i // 60:02}:{i % 60:02}", f"s{i % 3}", *row)
             for i, row in enumerate(make_cells(900))]

@@ -89,7 +89,13 @@ static inline int keep_cell_text(struct printer *printer, uint32_t column,
     size_t from = texts->size;
 
     if (printer->table.dialect.is_padded) {
-        cell = qres_cell_trim(cell, " ", " ");
+        while (cell.size != 0 && cell.text[0] == ' ') {
+            cell.text++;
+            cell.size--;
+        }
+        while (cell.size != 0 && cell.text[cell.size - 1] == ' ') {
+            cell.size--;
+        }
     }
     RETURN_IF_ERROR(table_encoding_put(&printer->encoding, cell, texts));
     *span = (struct qres_span){(uint32_t)from, (uint32_t)(texts->size - from)};

@@ -222,6 +222,9 @@ bool qres_layout_tracker_is_extra(const struct qres_layout_tracker *tracker) {
     struct qres_cell label;
     enum qres_extra kind;
 
+    if (tracker->has_only_rows) {
+        return line->row.cells == 1 && qres_cell_is_blank(line->text);
+    }
     if (line->row.irregular || line->filled > order_count(tracker) ||
         is_cut_off(tracker)) {
         return qres_extra_classify(&dialect, line->text) != QRES_EXTRA_NONE;

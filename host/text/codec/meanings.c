@@ -597,7 +597,7 @@ void qres_meanings_skip_reals(struct qres_meanings *meanings,
     }
 }
 
-/* Readers split the stored lines that are JSON objects or have padded quotes. */
+/* Readers split stored lines that are JSON objects or have padded quotes. */
 static int note_objects(struct qres_meanings *meanings,
                         const struct qres_roll *odd,
                         const struct qres_buffer *text) {

@@ -134,6 +134,7 @@ struct qres_layout_tracker {
     qres_tracked_report *report;
     void *context;
     bool expects_units; /* so unknown words are not a header row */
+    bool has_only_rows; /* the text was generated, so ",," is a row of nulls */
 
     struct qres_split_line line;
     struct u32_array order; /* the column of each cell */
@@ -153,7 +154,7 @@ struct qres_layout_tracker {
     struct qres_buffer last_sizes;
 };
 
-/* ==== Extra lines (extra_lines.c) ========================================= */
+/* ==== Extra lines (layout_extras.c) ======================================= */
 
 /*
  * Whether a line that is stored among the malformed rows is an ordinary extra

@@ -116,7 +116,7 @@ bool qres_layout_tracker_is_extra(const struct qres_layout_tracker *tracker);
 bool qres_layout_tracker_is_in_order(const struct qres_layout_tracker *tracker);
 void qres_layout_tracker_free(struct qres_layout_tracker *tracker);
 
-/* ==== Extra lines (extra_lines.c) ========================================= */
+/* ==== Extra lines (layout_extras.c) ======================================= */
 
 enum qres_extra {
     QRES_EXTRA_NONE,

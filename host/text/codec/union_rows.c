@@ -305,6 +305,7 @@ static int begin_union_rows(struct union_rows *rows,
     rows->dialect.header = tracks_headers;
     /* A units row that the first table lacks is left among the rows. */
     rows->guard.tracker.expects_units = rows->part.has_known_names;
+    rows->guard.tracker.has_only_rows = rows->part.has_only_rows;
     rows->guard.visit = visit_joined_line;
     rows->guard.context = rows;
     rows->guard.offset = rows->part.head_size;

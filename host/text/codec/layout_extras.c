@@ -1,5 +1,5 @@
 /*
- * extra_lines.c: tells the ordinary extras of an export from malformed rows.
+ * layout_extras.c: tells the ordinary extras of an export from malformed rows.
  *
  * Module: text/codec. Rules: spec/inference.md 2.1.
  *
