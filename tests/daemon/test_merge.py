@@ -529,8 +529,8 @@ def a_stream_gives_its_daily_files_and_logs(root):
     store(root, "archive/s/series/20250602-20250602_0-9_20250602",
           HEAD + rows(range(9)))
     write_log(root / "archive/s/2025-06-02.qres-tail", range(30, 35))
-    said = merge(root, "archive/s -o a.qres")["said"]
-    assert said.count("rows with tags") == 1, said
+    refused(root, "merge archive/s -o a.qres", 4, "rows with tags")
+    merge(root, "archive/s/*.qres -o a.qres")
     assert text(root) == HEAD + rows(range(35))
 
 
@@ -838,7 +838,7 @@ def a_stored_column_with_other_values_is_not_the_key(root):
 def a_deletion_from_another_table_is_refused(root):
     store(root, "d/a", HEAD + rows(range(9)))
     store(root, "d/stations", "installed,height\n" + rows([1, 2]))
-    refused(root, f"merge d --delete --to {stamp(5)}", 2, 'lose rows by "installed"')
+    refused(root, f"merge d --delete --to {stamp(5)}", 4, "stations.qres: lacks the")
 
 
 def parts_of_a_directory_do_not_receive_each_other(root):
@@ -918,14 +918,14 @@ def faults_leave_the_old_or_the_new_directory(root):
         new = plant(next(runs).root)
         assert new != old
         for run in runs:
-            is_warned = b"interrupted" in qres(run.root, "cat -q plant").stderr
-            assert not is_warned or b"interrupted" in qres(
-                run.root, "verify -r plant").stderr, run
+            is_open = b"interrupted" in qres(run.root, "cat --partial plant").stderr
+            for reader in ("cat plant", "verify -r plant") if is_open else ():
+                assert b"interrupted" in qres(run.root, reader, 4).stderr, run
             allowed = {0: [new], -9: [old, new]}.get(run.status, [old])
-            assert is_warned or plant(run.root) in allowed, run
+            assert is_open or plant(run.root) in allowed, run
             qres(run.root, "merge plant --delete --to 2000-01-01")
             assert not qres(run.root, "cat plant").stderr, run
-            assert plant(run.root) in ([old, new] if is_warned else allowed), run
+            assert plant(run.root) in ([old, new] if is_open else allowed), run
             assert bool(kept_versions(run.root)) == (len(plant(run.root)) == 97), run
         qres(root, line)
 

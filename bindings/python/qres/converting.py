@@ -141,7 +141,8 @@ def require_libraries(name: str, libraries: set[str]) -> None:
 
 
 def check_hints(job: Job, input_format: str) -> None:
-    for hint in sorted(set(job.hints) - {"partial", *HINTS.get(input_format, ["time"])}):
+    known = {"partial", *HINTS.get(input_format, ["time"])}
+    for hint in sorted(set(job.hints) - known):
         kinds = [words for key, words in (("table", "text"), ("xlsx", ".xlsx"))
                  if hint in HINTS[key]]
         raise UsageError(f"{job.name}: {hint}= applies only to {' and '.join(kinds)} "

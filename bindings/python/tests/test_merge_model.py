@@ -294,17 +294,19 @@ class Archive:
 
     def read(self):
         """The rows, on which all readers agree, and whether a merge is unfinished."""
-        with warnings.catch_warnings(record=True) as caught:
-            warnings.simplefilter("always")
-            with qres.open("d") as table:
-                rows = as_list(table.to_pandas())
-        done = subprocess.run([sys.argv[2], "cat", "-q", "d"], capture_output=True,
-                              text=True, check=True)
+        def cat(*words):
+            return subprocess.run([sys.argv[2], "cat", "-q", "d", *words],
+                                  capture_output=True, text=True, check=False)
+
+        is_unfinished = "interrupted" in (done := cat()).stderr
+        assert done.returncode == (4 if is_unfinished else 0), done
+        done = cat("--partial") if is_unfinished else done
         printed = pd.read_csv(io.StringIO(done.stdout), parse_dates=["time"])
-        assert as_list(printed) == rows
-        assert as_list(self.duckdb.sql("FROM read_qres('d')").df()) == rows
-        is_unfinished = any("interrupted" in str(one.message) for one in caught)
-        assert is_unfinished == ("interrupted" in done.stderr), done
+        query = f"FROM read_qres('d', partial = {is_unfinished})"
+        with warnings.catch_warnings(action="ignore"):
+            with qres.open("d", partial=is_unfinished) as table:
+                rows = as_list(table.to_pandas())
+            assert as_list(printed) == as_list(self.duckdb.sql(query).df()) == rows
         return rows, is_unfinished
 
     def change(self, action):

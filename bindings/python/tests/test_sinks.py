@@ -274,7 +274,7 @@ def test_s3_is_never_cached(directory):
     upload("2.qres", 1000)
     assert len(read("s3://logs/fresh/2.qres", **options)) == 1000
     frame = qres.read_dask(pattern, **options)
-    qres.append(directory / "a.qres", FRAME[:5000])
+    qres.append(directory / "a.qres", FRAME[1000:6000])
     other.put_file(str(directory / "a.qres"), "logs/fresh/2.qres")
     assert len(pickle.loads(pickle.dumps(frame)).compute(scheduler="sync")) == 1010
 
