@@ -1,11 +1,13 @@
 /*
  * fuzz_time_zone.c: any bytes as a TZif file, and as a POSIX TZ rule.
  *
- * Tests: fuzz of protocol/message. Every offset of an accepted zone is within
+ * Tests: fuzz of text/time. Every offset of an accepted zone is within
  * the range of RFC 8536, at any instant.
  */
 #include "fuzz.h"
-#include "protocol_ingest_private.h"
+#include "fault.h"
+#include "text_time_private.h"
+#include "time_zone.h"
 
 #define OFFSET_MAX_S 93599
 

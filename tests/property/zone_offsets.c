@@ -10,7 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol_ingest_private.h"
+#include "fault.h"
+#include "time_zone.h"
 
 int main(void) {
     char line[256];

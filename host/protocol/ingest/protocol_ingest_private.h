@@ -9,15 +9,6 @@
 #include "base_json.h"
 #include "lines.h"
 
-/* ==== Time zone (time_zone.c) ============================================= */
-
-/*
- * A local time that occurs twice is the instant nearer to `near_s`. One that
- * the clocks skip has the offset from before the change.
- */
-int64_t time_zone_to_utc(const struct time_zone *zone, int64_t local_s,
-                         int64_t near_s);
-
 /* ==== Row time (row_time.c) =============================================== */
 
 /* Whether a column of this name is the row's timestamp in any position. */
@@ -105,36 +96,6 @@ int message_syntax_error(const struct json_scanner *scanner,
 const struct message_member *message_time_find(struct message_parser *parser,
                                                int64_t now_ns,
                                                int64_t *time_ns);
-
-/* ==== Zone rule (zone_rule.c) ============================================= */
-
-/*
- * POSIX TZ rules such as CET-1CEST,M3.5.0,M10.5.0/3. Syntax: POSIX.1-2017 8.3
- * with the extensions of RFC 8536 3.3.1.
- */
-
-/* When the clocks change in each year. */
-struct zone_transition {
-    char form; /* 'M', 'J', or 0 for a day of the year counted from 0 */
-    int month;
-    int week; /* 1 to 5; 5 is the last */
-    int day;  /* of the week, from Sunday, with 'M'; otherwise of the year */
-    int32_t time_s; /* local time before the change */
-};
-
-/* Offsets are seconds east of UTC. Zeroed is UTC. */
-struct zone_rule {
-    int32_t standard_s;
-    int32_t daylight_s;
-    bool has_daylight;
-    struct zone_transition start;
-    struct zone_transition end;
-};
-
-/* False if the text is not a rule; `rule` is then undefined. */
-bool zone_rule_parse(struct zone_rule *rule, struct qres_cell text);
-/* Standard time applies outside the years 2 to 9998. */
-int32_t zone_rule_offset(const struct zone_rule *rule, int64_t utc_s);
 
 /* ==== CSV output (csv_output.c) =========================================== */
 

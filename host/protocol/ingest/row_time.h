@@ -1,5 +1,5 @@
 /*
- * row_time.h: the timestamps and time zones of incoming rows.
+ * row_time.h: the timestamps of incoming rows.
  *
  * Module: protocol/ingest.
  */
@@ -11,28 +11,9 @@
 #include <stdint.h>
 
 #include "text_time.h"
+#include "time_zone.h"
 
 struct fault;
-
-/* ==== Time zone (time_zone.c) ============================================= */
-
-/* Converts local time to UTC. No process-wide state, such as TZ, is changed. */
-
-struct time_zone;
-
-/*
- * `name` is "UTC", "local", an offset such as "+02:00", or an IANA name.
- * Returns 0, QRES_E_FOUND, QRES_E_DATA or QRES_E_MEMORY.
- */
-int time_zone_open(struct time_zone **zone, const char *name,
-                   struct fault *fault);
-/* The same for the contents of a TZif file. */
-int time_zone_parse(struct time_zone **zone, struct qres_cell file,
-                    struct fault *fault);
-/* Seconds east of UTC at an instant. A NULL zone is UTC. */
-int32_t time_zone_offset(const struct time_zone *zone, int64_t utc_s);
-/* Accepts NULL. */
-void time_zone_close(struct time_zone *zone);
 
 /* ==== Row time (row_time.c) =============================================== */
 

@@ -1,9 +1,9 @@
 /*
  * zone_rule.c: parses and evaluates POSIX TZ rules.
  *
- * Module: protocol/ingest.
+ * Module: text/time.
  */
-#include "protocol_ingest_private.h"
+#include "text_time_private.h"
 
 #include "base_collections.h"
 #include "number_format.h"

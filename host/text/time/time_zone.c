@@ -1,28 +1,29 @@
 /*
  * time_zone.c: reads the system's time zone database.
  *
- * Module: protocol/ingest. Format: TZif, RFC 8536. The C library converts only
+ * Module: text/time. Format: TZif, RFC 8536. The C library converts only
  * in the zone of the process, whereas each stream has its own.
  */
-#include "protocol_ingest_private.h"
+#include "text_time_private.h"
 
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
 
-#include "row_time.h"
-#include "text_time.h"
+#include "base_platform.h"
+#include "fault.h"
+#include "input.h"
+#include "time_zone.h"
 
-#define DATABASE      "/usr/share/zoneinfo"
-#define LOCAL_FILE    "/etc/localtime"
-#define FILE_SIZE_MAX 262144 /* the largest zones have 4 KB */
-#define HEADER_SIZE   44
-#define TYPE_SIZE     6
-#define OFFSET_MAX_S  93599 /* RFC 8536 3.2 */
-#define TIME_MAX_S    (INT64_C(1) << 60)
+#define DATABASE       "/usr/share/zoneinfo"
+#define LOCAL_FILE     "/etc/localtime"
+#define FILE_SIZE_MAX  262144 /* the largest zones have 4 KB */
+#define ZONE_PATH_SIZE 4096
+#define HEADER_SIZE    44
+#define TYPE_SIZE      6
+#define OFFSET_MAX_S   93599 /* RFC 8536 3.2 */
+#define TIME_MAX_S     (INT64_C(1) << 60)
 
 struct transition {
     int64_t utc_s;
@@ -179,13 +180,13 @@ static int open_rule(struct time_zone **zone, struct zone_rule rule,
 static int open_file(struct time_zone **zone, const char *path,
                      struct fault *fault) {
     struct fault cause = {0};
-    struct stat status;
+    struct platform_status status;
     uint8_t *bytes = NULL;
     size_t size;
     int result;
 
-    if (stat(path, &status) != 0 || !S_ISREG(status.st_mode) ||
-        status.st_size > FILE_SIZE_MAX) {
+    if (platform_stat(path, &status) != 0 || status.kind != PLATFORM_REGULAR ||
+        status.size > FILE_SIZE_MAX) {
         return QRES_E_FOUND;
     }
     result = input_read_all(path, &bytes, &size, &cause);
@@ -207,8 +208,8 @@ static int open_named(struct time_zone **zone, const char *name,
                       struct fault *fault) {
     static const char allowed[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
                                   "abcdefghijklmnopqrstuvwxyz0123456789/_+-";
-    const char *directory = getenv("TZDIR");
-    char path[PATH_MAX];
+    const char *directory = platform_getenv("TZDIR");
+    char path[ZONE_PATH_SIZE];
 
     if (directory == NULL || directory[0] == '\0') {
         directory = DATABASE;
@@ -223,7 +224,7 @@ static int open_named(struct time_zone **zone, const char *name,
 
 /* Follows tzset(3), except that an invalid TZ is an error rather than UTC. */
 static int open_local(struct time_zone **zone, struct fault *fault) {
-    const char *variable = getenv("TZ");
+    const char *variable = platform_getenv("TZ");
     const char *name = variable == NULL ? LOCAL_FILE : variable;
     struct zone_rule rule = {0};
     int result;
