@@ -222,23 +222,6 @@ static void declare_columns(struct duck_table *table, struct duck_call call,
     }
 }
 
-/* Opening a scan reports doubts about the range. Errors are left to later. */
-static void check_time_range(const struct duck_table *table,
-                             struct duck_call call) {
-    static const char *const no_names[] = {NULL};
-    const struct qres_query query = {.names = no_names,
-                                     .start = table->texts[PARAMETER_START],
-                                     .stop = table->texts[PARAMETER_STOP]};
-    struct qres_scan *scan = NULL;
-
-    if (query.start != NULL || query.stop != NULL) {
-        duck_notices_route(&call);
-        (void)qres_scan_open(table->dataset, &query, &scan, NULL);
-        duck_notices_route(NULL);
-        qres_scan_close(scan);
-    }
-}
-
 bool duck_table_bind(struct duck_table *table, struct duck_call call,
                      duck_info arguments, duck_info result) {
     if (read_arguments(table, call, arguments)) {
@@ -246,7 +229,6 @@ bool duck_table_bind(struct duck_table *table, struct duck_call call,
     }
     if (table->dataset != NULL) {
         declare_columns(table, call, result);
-        check_time_range(table, call);
     }
     table->is_bound = true;
     return !duck_has_failed(call);

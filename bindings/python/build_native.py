@@ -128,11 +128,6 @@ struct scan_source dataset_scan_source(const struct qres_dataset *);
 int dataset_list_groups(const struct qres_dataset *, const struct qres_selection *,
                         struct qres_row_group *, struct qres_statistics *,
                         uint64_t *count, struct qres_error *);
-#define DATASET_TIMES_TEXT_SIZE ...
-const struct qres_field *dataset_time_field(const struct qres_file *);
-_Bool dataset_zone_is_named(const char *zone);
-_Bool dataset_zone_warning(const char *column, const char *zone, const char *start,
-                           const char *stop, char *out);
 struct merge_job;
 struct merge_request {
     const char *const *paths;

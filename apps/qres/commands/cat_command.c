@@ -35,19 +35,6 @@ static void say_times(const struct qres_counts *counts, const char *path) {
     }
 }
 
-static void say_zone(const struct qres_file *file,
-                     const struct options *options, const char *path) {
-    const struct qres_field *field =
-        file != NULL ? dataset_time_field(file) : NULL;
-    char text[DATASET_TIMES_TEXT_SIZE];
-
-    if (field != NULL &&
-        dataset_zone_warning(field->name, field->zone, options->from,
-                             options->to, text)) {
-        say("%s: warning: %s", path, text);
-    }
-}
-
 static void say_row_times(const struct qres_file *file, const char *path) {
     char text[DATASET_TIMES_TEXT_SIZE];
 
@@ -247,7 +234,6 @@ static enum exit_code say_result(const struct cat *cat,
     }
     if (!options->quiet && (options->from != NULL || options->to != NULL)) {
         say_times(counts, name);
-        say_zone(cat->from.file, options, name);
         say_row_times(cat->from.file, name);
     } else if (!options->quiet && options->rows != NULL && counts->rows == 0) {
         say("%s: no rows in the range %s; `qres info` shows the row count",

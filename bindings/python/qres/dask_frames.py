@@ -16,7 +16,6 @@ from .errors import ColumnError, UsageError
 from .sources import UrlSource
 from .table_files import Choice
 from .tables import Rows, Table, open_table, time_text
-from .time_warnings import check_range
 
 Part = Union[FilePart, SeriesPart, None]  # None: no rows
 
@@ -144,7 +143,6 @@ def read_dask(source: Any, columns: Union[str, Sequence[str], None] = None, *,
     reader = PartitionReader(types, stored_index(dataset), filters or [])
     choice = Choice([], time_text(start), time_text(stop),
                     clauses=reader.filters.clauses)
-    check_range(dataset.path, dataset.zoned, choice.start, choice.stop)
     frame = make_frame(reader, split_dataset(dataset, choice, partition_rows), columns)
     if not (filters or choice.start or choice.stop):
         with contextlib.suppress(ImportError, AttributeError):  # another Dask version

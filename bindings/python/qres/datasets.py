@@ -243,8 +243,7 @@ class Dataset(Reader):
             self.note.attrs, differing = unite_attrs(self.note.attrs, file.note.attrs)
             self.varying_attrs = self.varying_attrs or differing
             self.note.is_python |= file.note.is_python
-            if not file.is_typed:  # for typed tables, the library warns of the zone
-                self.is_typed, self.zoned = False, self.zoned or file.zoned
+            self.is_typed &= file.is_typed
         return found
 
     def add_note(self, columns: list[FileColumn]) -> None:

@@ -59,7 +59,6 @@ class Reader(abc.ABC):
 
     Attributes:
         open_ended: Columns that may have values which their categories do not list.
-        zoned: The column that a time range applies to, if it has a named zone.
         varying_attrs: Keys of attributes whose values differ between the files.
     """
 
@@ -80,7 +79,6 @@ class Reader(abc.ABC):
         self.length: Optional[int] = None  # the result of count_rows, once known
         self.is_typed = False  # a typed table, not a text table or an array
         self.open_ended: set[str] = set()
-        self.zoned: Optional[Field] = None
         # Only a dataset has the next three; see datasets.py.
         self.separate: set[str] = set()
         self.declared: dict[str, Column] = {}
@@ -307,7 +305,6 @@ class File(Reader):
         self.read_arrow_schema(info, types)
         self.read_fields(info, types)
         self.is_typed = bool(lib.files_is_typed(self.file))
-        self.zoned = self.zoned_time_field()
         if lib.dataset_may_have_grown(self.file):
             self.open_ended = set(self.kinds)
         self.row_count = info.row_count
@@ -357,18 +354,6 @@ class File(Reader):
         return [RowGroup(0, one.first_row,
                          min(one.first_row + one.row_count, self.row_count))
                 for one in groups[0:count[0]]]
-
-    def zoned_time_field(self) -> Optional[Field]:
-        times = [(place, field) for place, field in enumerate(self.fields)
-                 if field.dtype.kind == "M"]
-        zoned = {place: field for place, field in times
-                 if field.zone and lib.dataset_zone_is_named(field.zone.encode())}
-        if not zoned:
-            return None
-        if not self.is_typed:  # a frame of release 0.3, whose text is in UTC
-            return zoned.get(times[0][0])
-        key = lib.dataset_time_field(self.file)
-        return zoned.get(key - lib.qres_file_info(self.file).fields) if key else None
 
     def numbers(self, place: int) -> Any:
         """The struct files_numbers of a column."""

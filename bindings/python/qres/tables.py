@@ -35,7 +35,6 @@ from .polars_frames import to_polars
 from .pyarrow_tables import to_arrow
 from .sources import ObjectSource, find_urls, is_url
 from .table_files import Choice, File, Reader
-from .time_warnings import check_range
 from .xarray_frames import to_xarray
 
 if TYPE_CHECKING:
@@ -333,9 +332,7 @@ class Table:
             names: A column name or a list of names. The default is all columns.
             start: Inclusive start of the time range: a string such as `"2025-06-01
                 12:00"`, a `datetime`, a `pandas.Timestamp` or a `numpy.datetime64`. A
-                value without a time zone is compared with the file's own clock time. If
-                the column has a named zone such as Europe/Berlin, it means UTC and
-                causes a `Notice`.
+                value without a time zone is in the zone of the timestamp column.
             stop: Exclusive end of the time range, in the same forms as `start`.
             rows: A slice of row numbers with step 1, such as `slice(0, 10)`.
 
@@ -365,10 +362,8 @@ class Table:
             end = reader.row_count  # slices also count blank lines, unlike len()
         if step != 1:
             raise UsageError(f"invalid rows {rows!r}: the step must be 1")
-        start, stop = time_text(start), time_text(stop)
-        if start or stop:
-            check_range(reader.path, reader.zoned, start, stop)
-        return Rows(reader, Choice(wanted, start, stop, first, end))
+        return Rows(reader,
+                    Choice(wanted, time_text(start), time_text(stop), first, end))
 
     def text(self, name: str) -> np.ndarray:
         """Reads a column as strings, including cells that do not fit its type.

@@ -1,7 +1,8 @@
 """zones.py: time zones as a file names them: "Europe/Berlin", "+05:30" or "UTC"."""
 
 import datetime
-import importlib
+import importlib.util
+import os
 import re
 from typing import Any
 
@@ -9,6 +10,11 @@ from .errors import notify
 
 OFFSET = re.compile(r"(?:UTC)?([+-])(\d\d):(\d\d)")
 LIBRARIES = ("dateutil", "pytz")  # pandas compares their zones as unequal to others
+
+# Where the system has no zones, as on Windows, the library reads those of tzdata.
+if not os.path.isdir("/usr/share/zoneinfo") and (
+        _tzdata := importlib.util.find_spec("tzdata")) and _tzdata.origin:
+    os.environ.setdefault("TZDIR", _tzdata.origin.replace("__init__.py", "zoneinfo"))
 
 
 def zone_name(zone: Any) -> str:

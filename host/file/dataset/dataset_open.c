@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "file_dataset_private.h"
+#include "files_row_time.h"
 #include "file_wal.h"
 #include "files_dates.h"
 #include "files_rows.h"
@@ -361,22 +362,6 @@ static int restore_dataset_file(struct dataset_loader *loader, size_t index) {
     return QRES_OK;
 }
 
-static void note_time_zone(struct qres_dataset *dataset,
-                           const struct qres_file *file) {
-    const struct qres_field *field = dataset_time_field(file);
-    struct batch_schema *strings = &dataset->schema.strings;
-
-    if (dataset->zone == NULL && field != NULL &&
-        dataset_zone_is_named(field->zone)) {
-        dataset->zoned_column =
-            batch_schema_keep(strings, field->name, strlen(field->name));
-        dataset->zone =
-            dataset->zoned_column != NULL
-                ? batch_schema_keep(strings, field->zone, strlen(field->zone))
-                : NULL;
-    }
-}
-
 static const struct time_key *row_time_key(const struct qres_file *file) {
     return file->printer.typed_times.key.count != 0
                ? &file->printer.typed_times.key
@@ -477,7 +462,9 @@ static int examine_file(struct dataset_loader *loader, size_t index) {
                QRES_ORDER_NONE) {
         file->has_ambiguous_dates = files_dates_add(&loader->dates, file->open);
     }
-    note_time_zone(dataset, file->open);
+    dataset->has_named_zone |=
+        file->open->printer.source.kind == SOURCE_TYPED &&
+        files_find_zone(file->open, (char[FILES_ZONE_SIZE]){0});
     note_time_columns(dataset, file->open);
     note_lost_index(dataset, file);
     header_cache_update(&loader->header, &file->open->qres,
@@ -792,7 +779,6 @@ static int adopt_preset(struct qres_dataset *dataset,
                         const struct dataset_preset *preset) {
     dataset->is_reopened = true;
     dataset->schema.is_fixed = preset->field_count != 0;
-    atomic_store(&dataset->has_reported_zone, dataset->schema.is_fixed);
     dataset->date_order = preset->date_order;
     (void)snprintf(dataset->root, sizeof dataset->root, "%s", preset->root);
     (void)snprintf(dataset->directory, sizeof dataset->directory, "%s",
@@ -849,7 +835,6 @@ static int make_dataset(struct qres_dataset **dataset,
         return files_fail_early(options, error);
     }
     atomic_init(&made->users, 1);
-    atomic_init(&made->has_reported_zone, false);
     made->self = made;
     made->reporter.self = &made->reporter;
     made->reporter.blamed = "dataset";

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "file_dataset_private.h"
+#include "files_row_time.h"
 
 /* `chosen` has room for all fields. */
 static int resolve_query_names(const struct scan_table *table,
@@ -36,14 +37,43 @@ static int resolve_query_names(const struct scan_table *table,
     return QRES_OK;
 }
 
-static int plan_query(struct scan_plan *plan, const struct qres_query *query,
+int dataset_place_range(const struct qres_dataset *dataset, const char **start,
+                        const char **stop, char rooms[2][QRES_MOMENT_TEXT_SIZE],
+                        struct fault *fault) {
+    struct scan_table table;
+    uint32_t field;
+    const char *zone;
+
+    if (*start == NULL && *stop == NULL) {
+        return QRES_OK;
+    }
+    if (dataset->time_names[1][0] != '\0') {
+        return fault_set(fault, QRES_E_ARG,
+                         "the timestamp column is \"%.30s\" in %.60s, but "
+                         "\"%.30s\" in earlier files; choose one with --time",
+                         dataset->time_names[1], dataset->other_time_path,
+                         dataset->time_names[0]);
+    }
+    table = dataset_table(dataset);
+    field = scan_table_find(&table, dataset->time_names[0], 0);
+    zone = field != table.field_count ? table.fields[field].zone : NULL;
+    if (zone == NULL ||
+        !(dataset->has_named_zone || files_zone_is_named(zone))) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(files_place_bound(zone, start, rooms[0], fault));
+    return files_place_bound(zone, stop, rooms[1], fault);
+}
+
+static int plan_query(const struct qres_dataset *dataset,
+                      struct scan_plan *plan, const struct qres_query *query,
                       struct fault *fault) {
-    const struct qres_selection selection = {.start = query->start,
-                                             .stop = query->stop,
-                                             .as = query->as,
-                                             .filters = query->filters,
-                                             .filter_count =
-                                                 query->filter_count};
+    struct qres_selection selection = {.start = query->start,
+                                       .stop = query->stop,
+                                       .as = query->as,
+                                       .filters = query->filters,
+                                       .filter_count = query->filter_count};
+    char bounds[2][QRES_MOMENT_TEXT_SIZE];
     uint32_t *chosen;
     uint32_t count;
 
@@ -52,6 +82,8 @@ static int plan_query(struct scan_plan *plan, const struct qres_query *query,
                          "query: 'as' must be 0 to 2, and the reserved field "
                          "'later' must be 0");
     }
+    RETURN_IF_ERROR(dataset_place_range(dataset, &selection.start,
+                                        &selection.stop, bounds, fault));
     chosen = calloc(plan->table.field_count + 1u, sizeof *chosen);
     if (chosen == NULL) {
         return fault_code(fault, QRES_E_MEMORY);
@@ -132,27 +164,6 @@ static int check_refusals(const struct qres_scan *scan, struct fault *fault) {
     return QRES_OK;
 }
 
-/* Once for the dataset, because an engine opens a scan for each thread. */
-static void report_range_doubts(struct qres_dataset *dataset,
-                                const struct qres_selection *selection) {
-    char text[DATASET_TIMES_TEXT_SIZE];
-
-    if (dataset_zone_warning(dataset->zoned_column, dataset->zone,
-                             selection->start, selection->stop, text) &&
-        !atomic_exchange(&dataset->has_reported_zone, true)) {
-        files_notice(&dataset->reporter, text);
-    }
-    if ((selection->start != NULL || selection->stop != NULL) &&
-        dataset->time_names[1][0] != '\0' &&
-        !atomic_exchange(&dataset->has_reported_times, true)) {
-        dataset_warn(dataset, dataset->reporter.name,
-                     "the time range applies to \"%s\" in %s, but to \"%s\" in "
-                     "earlier files; choose one with the time option",
-                     dataset->time_names[1], dataset->other_time_path,
-                     dataset->time_names[0]);
-    }
-}
-
 int qres_scan_open(const struct qres_dataset *dataset,
                    const struct qres_query *query, struct qres_scan **scan,
                    struct qres_error *error) {
@@ -168,7 +179,7 @@ int qres_scan_open(const struct qres_dataset *dataset,
     made->groups.plan.table = dataset_table(dataset);
     query = query != NULL ? query : &everything;
     if (limit_scan_rows(made, query, &fault) != QRES_OK ||
-        plan_query(&made->groups.plan, query, &fault) != QRES_OK ||
+        plan_query(dataset, &made->groups.plan, query, &fault) != QRES_OK ||
         check_refusals(made, &fault) != QRES_OK ||
         group_scan_open(&made->groups, &fault) != QRES_OK) {
         (void)dataset_fail(dataset, dataset->reporter.name, &fault, error);
@@ -176,7 +187,6 @@ int qres_scan_open(const struct qres_dataset *dataset,
         return fault.result;
     }
     qres_scan_seek(made, 0, UINT64_MAX);
-    report_range_doubts(made->dataset, &made->groups.plan.selection);
     *scan = made;
     return QRES_OK;
 }

@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "arrow_data.h"
 #include "column_role.h"
@@ -112,12 +111,8 @@ static bool search_times(const struct qres_file *file, uint64_t first_row,
                          uint64_t end_row, struct time_search *search) {
     const char *const names[] = {
         file->fields[file->printer.times.key.columns[0]].name, NULL};
-    /* Text cannot state the exact bounds in every format, so they follow. */
-    const struct qres_selection selection = {.names = names,
-                                             .start = "1970-01-01",
-                                             .stop = "1970-01-01",
-                                             .first_row = first_row,
-                                             .end_row = end_row};
+    const struct qres_selection selection = {
+        .names = names, .first_row = first_row, .end_row = end_row};
     struct input in = file->qres;
     struct fault *fault = &search->fault;
     struct printer printer;
@@ -129,6 +124,8 @@ static bool search_times(const struct qres_file *file, uint64_t first_row,
         return false;
     }
     job.in = &in;
+    /* Text cannot state the exact bounds in every format, so they follow. */
+    job.from = job.to = "1970-01-01";
     result = printer_open(&printer, &job, &search->counts, fault);
     for (unsigned i = 0; i < printer.filter_count; i++) {
         printer.filters[i].from =
@@ -453,79 +450,8 @@ int dataset_check_growth(struct file_growth *growth, struct fault *fault) {
 
 /* ---- time ranges -------------------------------------------------------- */
 
-/* Avoids inferring the types of a text table, which may decode all of it. */
-static bool is_typed_table(const struct qres_file *file) {
-    struct source_format source = {0};
-    struct fault ignored = {0};
-    struct file_reader reader;
-    struct input in;
-    bool is_typed;
-
-    if (file->has_printer) {
-        return file->printer.source.kind == SOURCE_TYPED;
-    }
-    if (files_input(file, true, &in, &ignored) != QRES_OK) {
-        return false;
-    }
-    is_typed = file_reader_start(&reader, &in, NULL, 0, &source, &ignored) ==
-                   QRES_OK &&
-               source.kind == SOURCE_TYPED;
-    file_reader_close(&reader);
-    return is_typed;
-}
-
-const struct qres_field *dataset_time_field(const struct qres_file *file) {
-    const struct typed_times *times = &file->printer.typed_times;
-
-    return is_typed_table(file) && qres_file_info(file)->field_count != 0 &&
-                   times->is_timestamp
-               ? &file->fields[times->key.columns[0]]
-               : NULL;
-}
-
 bool dataset_row_time_warning(const struct qres_file *file,
                               char out[DATASET_TIMES_TEXT_SIZE]) {
     _Static_assert(DATASET_TIMES_TEXT_SIZE >= TIME_DOUBT_SIZE, "room for it");
     return files_warn_of_row_times(file, out);
-}
-
-bool dataset_zone_is_named(const char *zone) {
-    static const char *const universal[] = {"UTC",  "Z",         "GMT",
-                                            "UCT",  "Universal", "Zulu",
-                                            "GMT0", "GMT+0",     "GMT-0"};
-
-    if (zone == NULL || zone[0] == '+' || zone[0] == '-') {
-        return false;
-    }
-    zone += strncasecmp(zone, "Etc/", 4) == 0 ? 4 : 0;
-    for (size_t i = 0; i < sizeof universal / sizeof *universal; i++) {
-        if (strcasecmp(zone, universal[i]) == 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static bool lacks_offset(const char *bound) {
-    struct qres_moment moment;
-
-    return bound != NULL &&
-           qres_moment_read_iso(qres_cell_of(bound), &moment) &&
-           !moment.has_zone;
-}
-
-bool dataset_zone_warning(const char *column, const char *zone,
-                          const char *start, const char *stop,
-                          char out[DATASET_TIMES_TEXT_SIZE]) {
-    const char *bound = lacks_offset(start) ? start : stop;
-
-    if (!dataset_zone_is_named(zone) || !lacks_offset(bound)) {
-        return false;
-    }
-    (void)snprintf(out, DATASET_TIMES_TEXT_SIZE,
-                   "'%.40s' has no time zone and is read as UTC, although "
-                   "column \"%.80s\" is in %.60s; for local time, give the "
-                   "range a zone or an offset, as in 2025-06-01 00:00+02:00",
-                   bound, column, zone);
-    return true;
 }

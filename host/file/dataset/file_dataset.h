@@ -177,15 +177,14 @@ struct qres_dataset {
     bool selects_types; /* see struct files_access */
     uint8_t date_order;
     bool is_date_order_doubtful;
-    bool skips_repeats; /* a text would be read if a .qres file changed */
-    /* The first timestamp column with a zone other than UTC; or NULL. */
-    const char *zoned_column;
-    const char *zone;
-    atomic_bool has_reported_zone;
+    bool skips_repeats;  /* a text would be read if a .qres file changed */
+    bool has_named_zone; /* in the row times of a typed table */
     /* The timestamp columns of the first file, and of one that differs. */
     char time_names[2][128];
-    char other_time_path[128];
-    atomic_bool has_reported_times;
+    char other_time_path[60];
+    atomic_size_t
+        rewritten_file; /* 1 + its index; see dataset_report_rewrite */
+    atomic_bool has_reported_rewrite;
     bool is_reopened;                  /* with a preset */
     char directory[DATASET_PATH_SIZE]; /* current when it was opened, or "" */
     char root[DATASET_PATH_SIZE];      /* common to all inputs and files */
@@ -329,24 +328,17 @@ int dataset_check_append(const char *path, const struct qres_options *options,
 /* The same as the `check` of an appender. */
 int dataset_check_growth(struct file_growth *growth, struct fault *fault);
 
-/* The column that a time range applies to in a typed table; otherwise NULL. */
-const struct qres_field *dataset_time_field(const struct qres_file *file);
+/*
+ * Applies files_place_bound with the zone of the dataset's timestamp column.
+ * QRES_E_ARG also if there is a bound, and the files use different columns.
+ */
+int dataset_place_range(const struct qres_dataset *dataset, const char **start,
+                        const char **stop, char rooms[2][QRES_MOMENT_TEXT_SIZE],
+                        struct fault *fault);
 
 /* Whether the rows contradict their times. True at most once for a file. */
 bool dataset_row_time_warning(const struct qres_file *file,
                               char out[DATASET_TIMES_TEXT_SIZE]);
-
-/* Whether it is neither NULL, UTC nor an offset such as "+02:00". */
-bool dataset_zone_is_named(const char *zone);
-
-/*
- * A bound without a zone means UTC in a column with a named zone, where pandas
- * would use local time. Returns false if that cannot matter. `zone`, `start`
- * and `stop` may be NULL.
- */
-bool dataset_zone_warning(const char *column, const char *zone,
-                          const char *start, const char *stop,
-                          char out[DATASET_TIMES_TEXT_SIZE]);
 
 /* ==== Merge job (merge_job.c) ============================================= */
 

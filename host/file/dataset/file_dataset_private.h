@@ -327,6 +327,7 @@ struct merge_times {
     struct string_array
         rivals;            /* values of --time that must remove the same rows */
     uint64_t deleted_hash; /* of the positions of the removed rows */
+    char bounds[2][QRES_MOMENT_TEXT_SIZE]; /* room for those of the plan */
 };
 
 /* The row groups of the first input. Zeroed: all are encoded again. */

@@ -79,7 +79,9 @@ static int open_stored_files(struct directory_merge *task) {
     task->routes.date_order =
         dataset->is_date_order_doubtful ? QRES_ORDER_NONE : dataset->date_order;
     merge->result.column_count = dataset->info.field_count;
-    return QRES_OK;
+    return dataset_place_range(dataset, &merge->request.plan.start,
+                               &merge->request.plan.stop, merge->times.bounds,
+                               &merge->fault);
 }
 
 /* A file with doubtful timestamps counts as affected, so its merge refuses. */

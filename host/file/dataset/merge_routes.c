@@ -406,7 +406,8 @@ static int derive_values(struct input_router *router,
         struct qres_cell derived;
 
         if (key->format == NULL || !row->has_time ||
-            qres_moment_is_far(&row->moment) || routes->dataset->zone != NULL) {
+            qres_moment_is_far(&row->moment) ||
+            routes->dataset->has_named_zone) {
             RETURN_IF_ERROR(
                 !router->is_derived[i]
                     ? QRES_OK

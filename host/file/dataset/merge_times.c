@@ -504,19 +504,19 @@ static int compare_time_formats(struct merge_job *merge,
                : QRES_OK;
 }
 
-static int check_named_zone(struct merge_job *merge,
-                            const struct qres_field *field) {
-    const struct qres_merge_plan *plan = &merge->request.plan;
-    char unused[DATASET_TIMES_TEXT_SIZE];
+/* The result has the zone of the first input. */
+static int place_merge_range(struct merge_job *merge,
+                             const struct qres_file *file) {
+    struct qres_merge_plan *plan = &merge->request.plan;
+    char zone[FILES_ZONE_SIZE];
 
-    return dataset_zone_warning(field->name, field->zone, plan->start,
-                                plan->stop, unused)
-               ? fault_set(
-                     &merge->fault, QRES_E_ARG,
-                     "column \"%.40s\" is in %.40s, but the time range has "
-                     "no zone; add its offset, as in 2025-06-01 00:00+02:00",
-                     field->name, field->zone)
-               : QRES_OK;
+    if (!files_find_zone(file, zone)) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(files_place_bound(zone, &plan->start,
+                                      merge->times.bounds[0], &merge->fault));
+    return files_place_bound(zone, &plan->stop, merge->times.bounds[1],
+                             &merge->fault);
 }
 
 /* Readers of a typed table ignore a stored column that does not exist. */
@@ -581,11 +581,11 @@ int merge_note_times(struct merge_job *merge, size_t index,
         time_key_name(&own.key, &file->printer.reader.schema,
                       merge->deletion.time_name,
                       sizeof merge->deletion.time_name);
+        RETURN_IF_ERROR(place_merge_range(merge, file));
         if (merge_removes_rows(merge) && !own.is_given) {
             RETURN_IF_ERROR(check_rivals(merge, index, file, &own));
         }
     }
-    RETURN_IF_ERROR(may_lose_rows ? check_named_zone(merge, field) : QRES_OK);
     if (may_lose_rows && merge_removes_rows(merge)) {
         RETURN_IF_ERROR(merge_check_row_times(merge, file, &own));
     }

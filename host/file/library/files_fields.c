@@ -10,6 +10,7 @@
 #include "describe.h"
 #include "fields_note.h"
 #include "file_library_private.h"
+#include "files_row_time.h"
 #include "native_only.h"
 #include "open_file.h"
 
@@ -517,6 +518,20 @@ static const struct printer *known(const struct qres_file *file) {
     return is_known ? &self->printer : NULL;
 }
 
+/* A file that cannot be described fails when its rows are read. */
+static int place_range(const struct qres_file *file, struct print_job *job,
+                       struct fault *fault) {
+    char zone[FILES_ZONE_SIZE];
+
+    if (!file->qres.can_seek ||
+        files_know(file, &(struct fault){0}) != QRES_OK ||
+        !files_find_zone(file, zone)) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(files_place_bound(zone, &job->from, job->bounds[0], fault));
+    return files_place_bound(zone, &job->to, job->bounds[1], fault);
+}
+
 int files_select(const struct qres_file *file,
                  const struct qres_selection *selection, struct print_job *job,
                  struct fault *fault) {
@@ -533,6 +548,12 @@ int files_select(const struct qres_file *file,
         NATIVE_ONLY(selection->names != NULL || selection->columns != NULL)) {
         result = files_directory(file, &job->directory, fault);
     }
+    job->from = selection->start;
+    job->to = selection->stop;
+    if (result == QRES_OK &&
+        NATIVE_ONLY(job->from != NULL || job->to != NULL)) {
+        result = place_range(file, job, fault);
+    }
     job->known = known(file);
     job->time = file->time;
     job->column_types = file->hints.column_types;
@@ -541,8 +562,6 @@ int files_select(const struct qres_file *file,
     job->prior = &file->prior.prior;
     job->columns = selection->columns;
     job->rows = selection->rows;
-    job->from = selection->start;
-    job->to = selection->stop;
     job->first_row = selection->first_row;
     job->end_row = selection->end_row;
     if (selection->counts != NULL) {

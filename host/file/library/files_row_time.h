@@ -81,4 +81,19 @@ bool files_describe_time(const char *path, const char *prior,
 /* Whether a file exists, and `time` does not name its timestamp columns. */
 bool files_has_other_time(const char *path, const char *time);
 
+/* ==== Zones of time ranges (files_zones.c) ================================ */
+
+#define FILES_ZONE_SIZE 64
+
+/* Whether it is neither NULL, UTC nor an offset such as "+02:00". */
+bool files_zone_is_named(const char *zone);
+/* Finds the zone of the row times, if they are read as UTC although local. */
+bool files_find_zone(const struct qres_file *file, char zone[FILES_ZONE_SIZE]);
+/*
+ * If a bound, which may be NULL, lacks an offset, points it to a copy in `room`
+ * with that of the zone. QRES_E_ARG if the zone's rules are unavailable.
+ */
+int files_place_bound(const char *zone, const char **bound,
+                      char room[QRES_MOMENT_TEXT_SIZE], struct fault *fault);
+
 #endif

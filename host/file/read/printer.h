@@ -55,6 +55,7 @@ struct print_job {
     const char *rows;                  /* "I:J"; NULL: all */
     const char *from;                  /* times; NULL: all */
     const char *to;
+    char bounds[2][QRES_MOMENT_TEXT_SIZE]; /* room for these two */
     struct time_choice time;        /* zeroed: as the file says, or found */
     const char *column_types;       /* see column_types_parse; or NULL */
     print_infer_times *infer_times; /* or NULL */
