@@ -35,14 +35,6 @@ static void say_times(const struct qres_counts *counts, const char *path) {
     }
 }
 
-static void say_row_times(const struct qres_file *file, const char *path) {
-    char text[DATASET_TIMES_TEXT_SIZE];
-
-    if (file != NULL && dataset_row_time_warning(file, text)) {
-        say("%s: warning: %s", path, text);
-    }
-}
-
 struct cat {
     const struct options *options;
     struct reading from;          /* its fault is also that of the output */
@@ -234,7 +226,6 @@ static enum exit_code say_result(const struct cat *cat,
     }
     if (!options->quiet && (options->from != NULL || options->to != NULL)) {
         say_times(counts, name);
-        say_row_times(cat->from.file, name);
     } else if (!options->quiet && options->rows != NULL && counts->rows == 0) {
         say("%s: no rows in the range %s; `qres info` shows the row count",
             name, options->rows);

@@ -286,20 +286,17 @@ def test_first_null_is_appended(directory):
 
 def test_range_without_a_zone(directory):
     os.chdir(directory)
-    words = "is read as UTC, although column \"time\" is in America/Denver"
     days = pd.concat([day(i, "America/Denver") for i in (1, 2, 3)], ignore_index=True)
     qres.write("t.qres", days)
     table, db = qres.open("t.qres"), qres.connect_duckdb()
     for start in ("2025-06-02", datetime.date(2025, 6, 2), pd.Timestamp("2025-06-02"),
                   np.datetime64("2025-06-02")):
-        with noticed(words):
-            first = table.read(start=start).to_pandas()["time"][0]
-        assert first == pd.Timestamp("2025-06-01 18:00", tz="America/Denver")
-    with noticed(words):
-        qres.read_dask("t.qres", stop="2025-06-02")
-    with noticed(words):
-        db.execute("FROM read_qres('t.qres', start='2025-06-02')").fetchall()
-    assert words in command("cat", "t.qres", "--to", "2025-06-02")
+        first = table.read(start=start).to_pandas()["time"][0]
+        assert first == pd.Timestamp("2025-06-02", tz="America/Denver")
+    assert len(qres.read_dask("t.qres", stop="2025-06-02").compute()) == 24
+    assert len(db.execute("FROM read_qres('t.qres', start='2025-06-02')"
+                          " SELECT 1").fetchall()) == 48
+    assert command("cat", "t.qres", "--to", "2025-06-02") == ""
     local = pd.Timestamp("2025-06-03", tz="America/Denver")
     assert len(table.read(start=local)) == 24
     db.execute("FROM read_qres('t.qres', start=?)", [local.isoformat()]).fetchall()

@@ -81,14 +81,12 @@ def test_replacing_keeps_the_index_and_zone(directory):
     days = [day(i, "America/Denver").set_index("time") for i in (1, 2, 3)]
     qres.write("a.qres", pd.concat(days).asfreq("h"))
     qres.write("b.qres", -days[1].iloc[[0, 5, 23]])
-    with rejected(directory, "has no zone"):
-        qres.merge("a.qres", delete_range=("2025-06-02", None))
     with rejected(directory, "24 rows by only 3"):
         qres.merge("a.qres", "b.qres", replace_range=True)
     period = days[1].index[0], days[2].index[0]
     assert qres.merge("a.qres", "b.qres", replace_range=period).deleted_rows == 24
     same(read("a.qres"), pd.concat([days[0], read("b.qres"), days[2]]))
-    qres.merge("a.qres", delete_range=(days[1].index[0], None))
+    qres.merge("a.qres", delete_range=("2025-06-02", None))
     same(read("a.qres"), days[0])
 
 

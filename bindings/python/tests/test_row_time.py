@@ -4,13 +4,16 @@
 Usage: test_row_time.py TREE QRES. One TAP row a test.
 """
 
+import os
 import subprocess
 import sys
 import warnings
+from unittest import mock
 
 import numpy as np
 import pandas as pd
 import pyarrow as pa
+import pyarrow.parquet as pq
 import qres
 from frame_checks import noticed, run_module
 
@@ -289,16 +292,13 @@ def test_added_column_does_not_become_the_row_time(tmp_path):
         command("verify", path)
 
 
-def test_directory_with_different_choices_warns(tmp_path):
+def test_directory_with_different_choices_refuses_a_range(tmp_path):
     frame = frame_of(time=TIMES, seen=LATER)
     qres.write(tmp_path / "a.qres", frame)
     qres.write(tmp_path / "b.qres", frame, time="seen")
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
-        assert len(qres.open(tmp_path, time="time").read(stop="2025-07-01")) == 96
-        assert not caught
-        assert len(qres.open(tmp_path).read(stop="2025-07-01")) == 48
-    assert 'applies to "seen"' in str(caught[0].message)
+    assert selected(tmp_path, stop="2025-07-01", time="time") == 96
+    assert selected(tmp_path) == 96
+    assert '"seen"' in refusal(selected, tmp_path, stop="2025-07-01")
 
 
 QUARTERS = pd.date_range("2024-10-26", periods=3 * 96, freq="15min")
@@ -331,6 +331,10 @@ def deleted(path, *inputs, start=None, stop=None, **options):
         warnings.simplefilter("ignore")
         return qres.merge(path, *inputs, delete_range=None if inputs else (start, stop),
                           level="fast", **options).deleted_rows
+
+
+def selected(path, start=None, stop=None, **options):
+    return len(qres.open(path, **options).read(start=start, stop=stop))
 
 
 def test_further_columns_complete_the_time(tmp_path):
@@ -367,16 +371,110 @@ def stored_with_warning(text, frame, path):
     return paths
 
 
-def test_a_century_is_only_suggested(tmp_path):
-    for first, last, inside in ((1960, 1975, 1972), (2020, 2070, 2030)):
-        dates = pd.date_range(f"{first}", f"{last}-12-31", freq="ME")
-        frame = pd.DataFrame({"date": dates.strftime("%d/%m/%y"), "rain": 1.5})
-        for path in stored_with_warning(f"%{first}C", frame, tmp_path / f"{first}"):
-            assert "two-digit" in refusal(deleted, path, stop=f"{first + 1}-01-01")
-            assert deleted(path, start=f"{inside}-01-01",
-                           stop=f"{inside + 1}-01-01") == 12
-            assert deleted(path, start=f"{last}-01-01",
-                           time_format=f"%d/%m/%y%{first}C") == 12
+def test_two_digit_years_are_not_in_the_future(tmp_path):
+    for first, last in ((1960, 1975), (1965, 1966), (1948, 2005), (1905, 1975)):
+        dates = pd.date_range(f"{first}", f"{last}-12-31", freq="MS")
+        frame = pd.DataFrame({"date": dates.strftime("%d.%m.%y"), "rain": 1.5})
+        paths = stored(frame, tmp_path / f"{first}")
+        command("compress", "--group", 7, tmp_path / f"{first}.csv", "-o",
+                tmp_path / "groups.qres", "-f")
+        groups = [tmp_path / "groups.qres"] if first > 1940 else []
+        for path in (*paths, *groups, tmp_path / f"{first}.csv"):
+            table = qres.open(path)
+            assert np.array_equal(table.timestamps(), dates), path
+            assert len(table.read(stop=f"{first + 1}-01-01")) == 12, path
+            assert len(table.read(start=f"{last}-01-01")) == 12, path
+        for path in paths:
+            command("verify", path)
+            assert deleted(path, stop=f"{first + 1}-01-01") == 12
+
+
+def test_a_zero_date_is_null(tmp_path):
+    for layout, zero in (("%F %T", "0000-00-00 00:00:00"), ("%d.%m.%y %R", "00.00.00"),
+                         ("%d.%m.%Y %R", "00.00.0000 00:00")):
+        cells = QUARTERS.strftime(layout).delete(77).insert(77, zero)
+        paths = stored(pd.DataFrame({"date": cells, "v": 1}), tmp_path / zero[:6])
+        assert qres.open(paths[0]).to_pandas()["date"].isna().sum() == 1
+        for path in paths:
+            assert len(qres.open(path).read(stop="2024-01-01")) == 0, path
+            assert len(qres.open(path).read(stop="2024-10-27")) == 95, path
+            assert deleted(path, stop="2024-01-01") == 0, path
+
+
+def test_midnight_that_ends_its_date(tmp_path):
+    ends = QUARTERS.shift(1)
+    layouts = {"one": {"time": DAY.strftime("%F ") + ends.strftime("%R")},
+               "parsed": {"time": DAY + (ends - ends.normalize())},
+               "two": {"Date": DAY.strftime("%d.%m.%Y"), "Time": ends.strftime("%R")},
+               "typed": {"Date": DAY.date, "Time": ends.time}}
+    for name, columns in layouts.items():
+        for step in (1, -1):
+            frame = pd.DataFrame({**columns, "v": np.arange(len(ends))})[::step]
+            for path in stored(frame, tmp_path / f"{name}{step}"):
+                table = qres.open(path)
+                assert np.array_equal(table.timestamps(), ends[::step]), path
+                assert sorted(table.read(**NIGHT)["v"]) == [*range(191, 215)], path
+                command("verify", path)
+                assert deleted(path, **NIGHT) == 24, path
+                assert 287 in qres.open(path).read()["v"], path
+
+
+def test_midnight_after_irregular_rows_is_refused(tmp_path):
+    cells = [f"2024-10-{day} {clock}" for day in (26, 27, 28)
+             for clock in ("03:10", "11:00", "19:20", "21:05", "00:00")]
+    frame = pd.DataFrame({"time": cells, "v": 1})
+    for path in stored_with_warning("%L", frame, tmp_path / "a"):
+        assert "%L" in refusal(selected, path, start="2024-10-28")
+        assert "%L" in refusal(deleted, path, start="2024-10-28")
+        assert "%L" in refusal(qres.merge, path, sort=True)
+        assert selected(path, start="2024-01-01") == 15
+        assert deleted(path, start="2024-10-28", time_format="%F %R%L") == 6
+
+
+def test_every_type_of_date_takes_a_period(tmp_path):
+    for kind, dates in (("date", DAY.date), ("midnight", DAY),
+                        ("utc", DAY.tz_localize("UTC")), ("text", DAY.strftime("%F"))):
+        for name, cells, step in (("period", HOUR * 4 + MINUTE // 15 + 1, 1),
+                                  ("HE", HOUR + 1, 4)):
+            frame = pd.DataFrame({"date": dates, name: cells, "v": 1})[::step]
+            table = pa.table(frame.reset_index(drop=True))
+            paths = [tmp_path / f"{kind} {name} {way}.qres" for way in range(3)]
+            qres.write(paths[0], frame)
+            qres.write(paths[1], table)
+            pq.write_table(table, tmp_path / "a.parquet")
+            qres.convert(tmp_path / "a.parquet", paths[2])
+            for path in paths:
+                assert np.array_equal(qres.open(path).timestamps(), QUARTERS[::step])
+                assert selected(path, **NIGHT) == 24 // step, path
+
+
+def test_a_bound_is_in_the_zone_of_its_column(tmp_path):
+    """The clocks skip 02:00 to 03:00 on 30 March, and repeat it on 26 October."""
+    bounds = ("2025-03-30", "2025-03-30 02:30", "2025-03-30 03:00", "2025-06-02",
+              "2025-10-26 02:30", "2025-10-26 03:00")
+    for number, zone in enumerate(("Europe/Berlin", "Australia/Lord_Howe", "-03:30")):
+        times = pd.date_range("2025-03-29", "2025-10-28", freq="30min", tz=zone)
+        frame, path = pd.DataFrame({"time": times, "v": 1}), tmp_path / f"{number}"
+        path.mkdir()
+        qres.write(path / "a.qres", frame[:99])
+        qres.write(path / "b.qres", frame[99:].assign(time=times[99:].tz_convert(
+            "UTC" if number == 0 else zone)))
+        qres.write(path.with_suffix(".qres"), frame)
+        for bound in bounds:
+            count = sum(times < pd.Timestamp(bound).tz_localize(
+                zone, ambiguous=True, nonexistent="shift_forward"))
+            for source in (path, path.with_suffix(".qres")):
+                assert selected(source, stop=bound) == count, (source, bound)
+                assert selected(source, start=bound) == len(times) - count
+                assert deleted(source, stop=bound, dry_run=True) == count
+
+
+def test_a_zone_without_rules_requires_an_offset(tmp_path):
+    path = tmp_path / "a.qres"
+    qres.write(path, frame_of(time=TIMES.tz_localize("Europe/Berlin")))
+    with mock.patch.dict(os.environ, TZDIR=str(tmp_path)):
+        assert "TZDIR" in refusal(selected, path, start="2025-06-14")
+        assert selected(path, start="2025-06-14 00:00+02:00") == 24
 
 
 def test_unread_clocks_get_a_warning_and_a_refusal(tmp_path):
@@ -389,6 +487,8 @@ def test_unread_clocks_get_a_warning_and_a_refusal(tmp_path):
         frame = pd.DataFrame({"date": DAY.strftime("%F"), name: cells, "v": 1})
         for path in stored_with_warning("doubtful", frame, tmp_path / name):
             assert "doubtful" in refusal(deleted, path, **NIGHT), path
+            assert "doubtful" in refusal(selected, path, **NIGHT), path
+            assert selected(path, start="2024-10-28") == 96, path
 
 
 def periods(*counts, day=26, name="period"):
@@ -431,25 +531,20 @@ def test_a_minimum_is_not_a_minute(tmp_path):
         assert np.array_equal(qres.open(path).timestamps(), QUARTERS.floor("h")), path
 
 
-def test_rows_that_contradict_their_times_are_not_deleted(tmp_path):
-    zero = QUARTERS.astype(str).delete(77).insert(77, "0000-00-00 00:00:00")
+def test_rows_that_contradict_their_times_are_not_selected(tmp_path):
     whole_day = {"start": "2024-10-27", "stop": "2024-10-27 23:59:59"}
-    for name, columns, bounds in (
-        ("ordered by", {"date": DAY, "xyz": COMPLETED["period"]["period"]}, NIGHT),
-        ("AM or PM", {"date": QUARTERS.strftime("%F %I:%M")}, NIGHT),
-        ("2068", {"date": (DAY + pd.DateOffset(years=36)).strftime("%m/%d/%y")},
-         {"start": "1960-10-28"}),
-        ("zero date", {"date": zero}, {"stop": "2024-01-01"}),
+    for name, columns in (
+        ("ordered by", {"date": DAY, "xyz": COMPLETED["period"]["period"]}),
+        ("AM or PM", {"date": QUARTERS.strftime("%F %I:%M")}),
     ):
-        with warnings.catch_warnings(record=True) as caught:
-            warnings.simplefilter("always")
-            paths = stored(pd.DataFrame({**columns, "v": 1}), tmp_path / name)
-            qres.open(paths[0]).read(**bounds)
-        assert sum(name in str(one.message) for one in caught) >= 2, name
+        frame = pd.DataFrame({**columns, "v": 1})
+        paths = stored_with_warning(name, frame, tmp_path / name)
+        assert name in refusal(selected, paths[:1] * 2, **NIGHT)
         for path in paths:
-            assert name in refusal(deleted, path, **bounds), path
-            assert name == "2068" or deleted(path, **whole_day) == 96, path
-            assert deleted(path, time="date", **bounds) != 0, path
+            for call in (selected, deleted):
+                assert name in refusal(call, path, **NIGHT), path
+                assert call(path, **whole_day) == 96, path
+                assert call(path, time="date", **NIGHT) != 0, path
 
 
 def test_zero_bytes_are_no_zero_date(tmp_path):

@@ -86,6 +86,9 @@ size_t time_key_date_size(const struct time_key *key) {
     if (century != NULL) {
         return (size_t)(century - key->format);
     }
+    if (key->count == 1 && qres_moment_find(key->format, "L") != NULL) {
+        return size - strlen("%L");
+    }
     for (uint32_t rest = key->count; rest > 1 && size != 0;) {
         rest -= key->format[--size] == ' ';
     }

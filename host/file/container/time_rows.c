@@ -52,6 +52,18 @@ struct qres_cell time_cell_trim(struct qres_cell cell) {
                : qres_cell_trim(cell, " \t\"", " \t\"");
 }
 
+/* 0000-00-00, 00.00.00 or 00000000, with any time of day. */
+static bool is_zero_date(const char *format, struct qres_cell cell) {
+    size_t zeros = 0;
+    size_t at = 0;
+
+    while (is_byte_in(qres_cell_byte(cell, at), "0-/.")) {
+        zeros += cell.text[at++] == '0';
+    }
+    return zeros >= 6 && !is_ascii_digit(qres_cell_byte(cell, at)) &&
+           (qres_moment_parts(format) & QRES_MOMENT_DAY) != 0;
+}
+
 enum time_state time_cells_read(const char *format,
                                 const struct qres_cell *cells, uint32_t count,
                                 bool is_strict, struct qres_moment *moment,
@@ -79,6 +91,9 @@ enum time_state time_cells_read(const char *format,
     }
     if (qres_moment_read(format, whole, moment)) {
         return TIME_KNOWN;
+    }
+    if (is_zero_date(format, whole)) {
+        return TIME_MISSING;
     }
     if (qres_moment_read_iso(whole, moment) ||
         (!is_strict && qres_moment_read_related(format, whole, moment))) {
@@ -289,6 +304,8 @@ int time_rows_read(struct time_rows *rows,
     const struct qres_table_column *column = &group->column[rows->last];
     struct qres_cell_seeker seekers[TIME_COLUMNS_MAX];
 
+    /* Such times do not advance with their cells. */
+    rows->extrapolates &= strstr(rows->key.format, "%L") == NULL;
     rows->stored = rows->extrapolates && rows->key.count == 1 &&
                            column->shape.type == QRES_TYPE_I64
                        ? column

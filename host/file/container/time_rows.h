@@ -35,7 +35,7 @@ bool time_key_same_columns(const struct time_key *a, const struct time_key *b);
 
 enum time_state {
     TIME_KNOWN,
-    TIME_MISSING, /* an empty cell, NA ... */
+    TIME_MISSING, /* an empty cell, NA, a zero date ... */
     TIME_OTHER,   /* a text that is no such time */
     TIME_ODD,     /* a row without the table's columns */
     TIME_BLANK    /* a line with nothing in it */

@@ -1,5 +1,5 @@
 /*
- * dataset_times.c: checks of appended rows and of time ranges.
+ * dataset_times.c: the precision and span of timestamps, and appended ones.
  *
  * Module: file/dataset.
  */
@@ -446,12 +446,4 @@ int dataset_check_growth(struct file_growth *growth, struct fault *fault) {
 
     return check_grown_file(growth->path, options, UINT64_MAX, growth->offset,
                             fault);
-}
-
-/* ---- time ranges -------------------------------------------------------- */
-
-bool dataset_row_time_warning(const struct qres_file *file,
-                              char out[DATASET_TIMES_TEXT_SIZE]) {
-    _Static_assert(DATASET_TIMES_TEXT_SIZE >= TIME_DOUBT_SIZE, "room for it");
-    return files_warn_of_row_times(file, out);
 }

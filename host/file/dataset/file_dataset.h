@@ -336,10 +336,6 @@ int dataset_place_range(const struct qres_dataset *dataset, const char **start,
                         const char **stop, char rooms[2][QRES_MOMENT_TEXT_SIZE],
                         struct fault *fault);
 
-/* Whether the rows contradict their times. True at most once for a file. */
-bool dataset_row_time_warning(const struct qres_file *file,
-                              char out[DATASET_TIMES_TEXT_SIZE]);
-
 /* ==== Merge job (merge_job.c) ============================================= */
 
 /*

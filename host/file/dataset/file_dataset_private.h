@@ -624,8 +624,8 @@ int merge_check_times(const struct time_columns *times, struct fault *fault);
 int merge_note_times(struct merge_job *merge, size_t index,
                      const struct qres_file *file, const uint32_t *places);
 /*
- * merge_doubts.c: tests the row times of an input that may lose rows. Refuses,
- * or sets times.is_doubted and warns.
+ * merge_doubts.c: tests the row times of an input that is sorted or may lose
+ * rows. Refuses, or may set times.is_doubted.
  */
 int merge_check_row_times(struct merge_job *merge, const struct qres_file *file,
                           const struct time_columns *own);

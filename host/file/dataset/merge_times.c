@@ -586,7 +586,8 @@ int merge_note_times(struct merge_job *merge, size_t index,
             RETURN_IF_ERROR(check_rivals(merge, index, file, &own));
         }
     }
-    if (may_lose_rows && merge_removes_rows(merge)) {
+    if (may_lose_rows &&
+        (merge_removes_rows(merge) || merge->request.plan.sorts != 0)) {
         RETURN_IF_ERROR(merge_check_row_times(merge, file, &own));
     }
     input->has_unix_times = has_unix_format(&own.key);

@@ -184,7 +184,9 @@ static void tell(const struct making *making, struct qres_compressed *made) {
         files_notice(making->from, "gzip input was unpacked; decompression "
                                    "restores the contents, not the gzip file");
     }
-    files_say_time_warning(making->from, &making->counts);
+    if (making->counts.time_warning[0] != '\0') {
+        files_notice_options(making->from, making->counts.time_warning);
+    }
     if (uncut != NULL) {
         files_notice(making->from, uncut);
     }

@@ -524,8 +524,11 @@ static int place_range(const struct qres_file *file, struct print_job *job,
     char zone[FILES_ZONE_SIZE];
 
     if (!file->qres.can_seek ||
-        files_know(file, &(struct fault){0}) != QRES_OK ||
-        !files_find_zone(file, zone)) {
+        files_know(file, &(struct fault){0}) != QRES_OK) {
+        return QRES_OK;
+    }
+    job->check_range = files_check_query;
+    if (!files_find_zone(file, zone)) {
         return QRES_OK;
     }
     RETURN_IF_ERROR(files_place_bound(zone, &job->from, job->bounds[0], fault));

@@ -217,14 +217,6 @@ struct qres_threads *files_threads(const struct qres_file *file) {
 
 /* ---- other kinds of files ----------------------------------------------- */
 
-void files_say_time_warning(const struct qres_file *file,
-                            const struct pack_counts *counts) {
-    if (counts->time_warning[0] != '\0' && file->options.notice != NULL) {
-        file->self->has_checked_times = true;
-        files_notice_options(file, counts->time_warning);
-    }
-}
-
 /*
  * A table of text or an array is coded into memory, or a temporary file if it
  * is large, and read from there: so there is one reader.
@@ -264,7 +256,6 @@ static int convert(struct qres_file *file, struct input *in,
     }
     if (result == QRES_OK) {
         result = pack(&job.pack, &counts, fault);
-        files_say_time_warning(file, &counts);
     }
     if (result == QRES_OK && file->kept.in_memory) {
         input_memory(&file->qres, file->kept.memory, (size_t)file->kept.size);

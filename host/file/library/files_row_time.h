@@ -11,6 +11,7 @@
 #include "time_columns.h"
 
 struct batch_schema;
+struct print_job;
 
 /*
  * Finds the columns that time ranges apply to. `is_given` is set only if a user
@@ -34,10 +35,6 @@ int files_check_row_times(const struct qres_file *file,
                           const struct time_key *key,
                           struct time_verdict *verdict, bool *has_labels,
                           struct fault *fault);
-/* Decodes only the row groups that the index does not exclude. */
-int files_find_zero_date(const struct qres_file *file,
-                         const struct time_key *key, bool *is_found,
-                         struct fault *fault);
 /* Visits the rows whose cells are not null, but do not fit the key's format. */
 typedef int files_invalid_time(void *context, const struct time_key *key,
                                struct qres_cell *cells);
@@ -45,9 +42,25 @@ int files_visit_invalid_times(const struct qres_file *file,
                               const struct time_key *key,
                               files_invalid_time *visit, void *context,
                               struct fault *fault);
-/* For a query by time. True at most once for an open file. */
-bool files_warn_of_row_times(const struct qres_file *file,
-                             char out[TIME_DOUBT_SIZE]);
+
+/* Clock times. A missing bound is INT64_MIN or INT64_MAX. */
+struct clock_range {
+    int64_t from;
+    int64_t to;
+    bool is_given;
+};
+
+struct clock_range files_read_range(const char *start, const char *stop,
+                                    const char *format);
+/* Whether a bound lies within a day, hour or minute. */
+bool files_range_splits(const struct clock_range *range, int64_t unit_ns);
+/* Refuses a range whose rows depend on a doubt of the verdict. */
+int files_check_range(const struct qres_file *file,
+                      const struct time_columns *own,
+                      const struct clock_range *range,
+                      struct time_verdict *verdict, struct fault *fault);
+/* The same for the range of a query, with a cheaper test of the rows. */
+int files_check_query(const struct print_job *job, struct fault *fault);
 
 /*
  * Writes the value of qres_options.time that gives a copy with these columns

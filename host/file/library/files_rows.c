@@ -11,7 +11,6 @@
 
 #include "file_library_private.h"
 #include "files_dates.h"
-#include "files_row_time.h"
 #include "files_rows.h"
 #include "native_only.h"
 #include "open_file.h"
@@ -343,7 +342,6 @@ int files_rows_open_columns(const struct qres_file *file,
 int qres_file_read(const struct qres_file *file,
                    const struct qres_selection *selection,
                    struct qres_rows **rows, struct qres_error *error) {
-    char warning[TIME_DOUBT_SIZE];
     struct qres_rows *made;
     struct fault fault = {0};
     struct files_locale locale;
@@ -355,11 +353,6 @@ int qres_file_read(const struct qres_file *file,
         printer_check_text(&made->printer, true) != QRES_OK) {
         fault = made->fault;
         result = fault.result;
-    }
-    if (NATIVE_ONLY(result == QRES_OK && file->options.notice != NULL &&
-                    (made->start != NULL || made->stop != NULL) &&
-                    files_warn_of_row_times(file, warning))) {
-        files_notice_options(file, warning);
     }
     files_leave(&locale);
     if (result != QRES_OK) {

@@ -16,6 +16,10 @@
 #define WINDOW_ROWS  1024
 #define SCAN_ROWS    262144
 
+#define RANGE_SECOND_NS INT64_C(1000000000)
+#define RANGE_MINUTE_NS (60 * RANGE_SECOND_NS)
+#define RANGE_DAY_NS    (1440 * RANGE_MINUTE_NS)
+
 /* The cells of one column. Malformed rows are left out. */
 struct check_window {
     struct qres_buffer text;
@@ -258,133 +262,151 @@ int files_visit_invalid_times(const struct qres_file *file,
     return fault_code(fault, result);
 }
 
-/* ---- zero dates --------------------------------------------------------- */
+/* ---- time ranges -------------------------------------------------------- */
 
-static int note_zero_date(void *context, uint32_t row, uint32_t column,
-                          struct qres_cell cell) {
-    bool *is_found = context;
+/* An invalid bound is reported when the rows are selected. */
+struct clock_range files_read_range(const char *start, const char *stop,
+                                    const char *format) {
+    struct qres_moment from = {.clock_ns = INT64_MIN};
+    struct qres_moment to = {.clock_ns = INT64_MAX};
+    struct fault ignored = {0};
+    bool is_valid =
+        selection_parse_bound("", start, format, &from, &ignored) == QRES_OK &&
+        selection_parse_bound("", stop, format, &to, &ignored) == QRES_OK;
 
-    (void)row;
-    *is_found |= column != QRES_TABLE_ODD && time_is_zero_date(cell);
-    return QRES_OK;
+    return (struct clock_range){from.clock_ns, to.clock_ns,
+                                is_valid && (start != NULL || stop != NULL)};
 }
 
-/* A zero date is never stored as a number of the type of timestamps. */
-static int search_text_dates(struct table_groups *groups, uint32_t column,
-                             bool *wanted, bool *is_found,
-                             struct fault *fault) {
-    struct qres_table_decoder *decoder = NULL;
-    int result;
+/* 23:59 and 23:59:59 stand for the end of a day. */
+static bool splits_unit(int64_t bound, int64_t unit_ns) {
+    int64_t rest = (bound % unit_ns + unit_ns) % unit_ns;
 
-    wanted[column] = true;
-    group_index_free(&groups->index);
-    RETURN_IF_ERROR(
-        group_index_read(&groups->index, &groups->in, column, fault));
-    result = time_decoder_open(&decoder, &groups->table.dialect, wanted,
-                               note_zero_date, is_found);
-    for (size_t i = 0;
-         result == QRES_OK && !*is_found && i < groups->index.places.count;
-         i++) {
-        const struct group_place *place = &groups->index.places.items[i];
+    return bound > -QRES_MOMENT_FAR && bound < QRES_MOMENT_FAR && rest != 0 &&
+           rest < unit_ns - (unit_ns > RANGE_MINUTE_NS ? RANGE_MINUTE_NS
+                                                       : RANGE_SECOND_NS);
+}
 
-        result = table_groups_schema(groups, i, fault);
-        if (result != QRES_OK ||
-            (place->has_range && place->missing == 0 &&
-             groups->table.group.column[column].shape.kind ==
-                 QRES_SHAPE_TIME)) {
-            continue;
-        }
-        result = table_groups_read(groups, i, wanted, fault);
-        if (result == QRES_OK) {
-            result = qres_table_decoder_group(decoder, &groups->table.group);
-        }
+bool files_range_splits(const struct clock_range *range, int64_t unit_ns) {
+    return range->is_given && unit_ns != 0 &&
+           (splits_unit(range->from, unit_ns) ||
+            splits_unit(range->to, unit_ns));
+}
+
+/* The doubts that may change which rows are in the range. */
+static unsigned find_decisive_doubts(const struct time_verdict *verdict,
+                                     const struct clock_range *range) {
+    unsigned doubts = verdict->doubts & ~(unsigned)TIME_DOUBT_MISFIT;
+    /* Whole hours are right if only their minutes are unread. */
+    bool lacks_minutes = doubts == TIME_DOUBT_DIVIDED &&
+                         verdict->course.unit != 0 &&
+                         !time_course_is_daily(&verdict->course);
+
+    if (files_range_splits(range, lacks_minutes ? verdict->course.unit
+                                                : RANGE_DAY_NS)) {
+        return doubts;
     }
-    qres_table_decoder_close(decoder);
-    return result;
+    return range->is_given ? doubts & TIME_DOUBT_MIDNIGHT : 0;
 }
 
-static int search_typed_dates(const struct qres_file *file, uint32_t column,
-                              bool *is_found, struct fault *fault) {
+int files_check_range(const struct qres_file *file,
+                      const struct time_columns *own,
+                      const struct clock_range *range,
+                      struct time_verdict *verdict, struct fault *fault) {
+    unsigned decisive = find_decisive_doubts(verdict, range);
+    int64_t unit_ns = verdict->shared_ns;
+    const char *unit = unit_ns == RANGE_DAY_NS      ? "day"
+                       : unit_ns == RANGE_MINUTE_NS ? "minute"
+                                                    : "hour";
+    bool has_labels = false;
+
+    if (decisive != 0 && !files_has_chosen_format(file)) {
+        return time_verdict_refuse(verdict, decisive, fault);
+    }
+    /* Another column may hold the times of rows that share one. */
+    if (own->is_given || !verdict->may_be_ordered ||
+        !files_range_splits(range, unit_ns)) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(
+        files_check_row_times(file, &own->key, verdict, &has_labels, fault));
+    return has_labels
+               ? QRES_OK
+               : fault_set(
+                     fault, QRES_E_ARG,
+                     "the time range divides %s %s, but many rows share "
+                     "each %s in \"%s\"; select whole %ss, or complete or "
+                     "confirm the timestamps with --time",
+                     unit[0] == 'h' ? "an" : "a", unit, unit, verdict->name,
+                     unit);
+}
+
+/* Whether the first timestamps go one way, and are not repeated dates. */
+static bool starts_plainly(const struct qres_file *file, uint32_t column) {
+    const struct qres_row_group part = place_window(file->info.row_count, 0);
     struct qres_rows *rows = NULL;
-    int result = files_rows_open_columns(file, &(struct qres_selection){0},
-                                         &column, 1, &rows, fault);
+    struct fault ignored = {0};
+    struct time_course course = {0};
+    bool is_read =
+        file->fields[column].kind == QRES_TIME &&
+        files_rows_open_columns(file, &(struct qres_selection){0}, &column, 1,
+                                &rows, &ignored) == QRES_OK &&
+        files_rows_decode(rows, &part, &ignored) == QRES_OK &&
+        batch_columns_lend(&rows->columns, (size_t)rows->count) == QRES_OK;
 
-    for (size_t i = 0; result == QRES_OK && !*is_found &&
-                       i < file->printer.index.places.count;
-         i++) {
-        const struct group_place *place = &file->printer.index.places.items[i];
-        const struct qres_row_group part = {
-            .first_row = place->first_row, .row_count = place->group.row_count};
-
-        result = files_rows_decode(rows, &part, fault);
-        if (result == QRES_OK) {
-            result = batch_columns_lend(&rows->columns, (size_t)rows->count);
-        }
-        for (uint64_t row = 0; result == QRES_OK && row < rows->count; row++) {
-            *is_found |= time_is_zero_date(text_cell_at(rows, row));
+    for (uint64_t i = 0; is_read && i < rows->count; i++) {
+        if (batch_is_present(rows->columns.cells, i)) {
+            time_course_add(&course,
+                            ((const int64_t *)rows->columns.cells->values)[i]);
         }
     }
     qres_rows_close(rows);
-    return result;
+    return (course.ups == 0) != (course.downs == 0) &&
+           !time_course_is_daily(&course);
 }
 
-int files_find_zero_date(const struct qres_file *file,
-                         const struct time_key *key, bool *is_found,
-                         struct fault *fault) {
-    uint32_t column = key->columns[0];
-    struct table_groups groups;
-    bool *wanted;
-    int result;
+/* The same from the inference, if it has read the rows; it costs nothing. */
+static bool has_plain_times(const struct qres_file *file,
+                            const struct time_columns *times) {
+    const struct time_trial *trial =
+        date_evidence_find(&times->evidence, &times->key);
 
-    *is_found = false;
-    if (qres_moment_find(key->format, "Y") == NULL || time_key_has_parts(key)) {
-        return QRES_OK;
+    if (times->key.count != 1) {
+        return false;
     }
-    if (file->printer.source.kind == SOURCE_TYPED) {
-        return file->fields[column].kind == QRES_TEXT
-                   ? fault_code(fault, search_typed_dates(file, column,
-                                                          is_found, fault))
-                   : QRES_OK;
+    if (trial == NULL) {
+        return starts_plainly(file, times->key.columns[0]);
     }
-    result = table_groups_open(&groups, &file->qres, &file->prior.prior, fault);
-    wanted = calloc((size_t)groups.column_count + 1, sizeof *wanted);
-    if (result == QRES_OK) {
-        result = wanted != NULL ? search_text_dates(&groups, column, wanted,
-                                                    is_found, fault)
-                                : QRES_E_MEMORY;
-    }
-    free(wanted);
-    table_groups_close(&groups);
-    return fault_code(fault, result);
+    return (trial->rises == 0) != (trial->falls == 0) &&
+           (trial->distinct == trial->known || trial->gap < RANGE_DAY_NS / 2);
 }
 
-/* ---- queries ------------------------------------------------------------ */
-
-bool files_warn_of_row_times(const struct qres_file *file,
-                             char out[TIME_DOUBT_SIZE]) {
+int files_check_query(const struct print_job *job, struct fault *fault) {
+    const struct qres_file *file = job->file;
     struct fault ignored = {0}; /* reading the rows reports it */
     struct time_verdict verdict = {0};
     struct file_sample sample;
     struct time_columns times;
+    struct clock_range range;
 
-    if (atomic_exchange(&file->self->has_checked_times, true) ||
-        !file->qres.can_seek ||
+    if (file->time.columns != NULL || file->time.format != NULL ||
+        atomic_load(&file->self->has_sure_times) ||
         files_current_time(file, &times, &ignored) != QRES_OK) {
-        return false;
+        return QRES_OK;
     }
-    /* A query of a few rows must not decode others for a usual timestamp. */
-    if (times.key.count == 0 || files_has_chosen_format(file) ||
-        (times.key.count == 1 && !qres_moment_find(times.key.format, "y") &&
-         qres_moment_parts(times.key.format) != QRES_MOMENT_DAY)) {
-        return false;
+    if (!has_plain_times(file, &times)) {
+        if (open_file_sample(&sample, file) == QRES_OK) {
+            time_check_briefly(&sample.cells, &times.key, &verdict);
+        }
+        if (close_file_sample(&sample, &ignored) != QRES_OK) {
+            return QRES_OK;
+        }
     }
-    if (open_file_sample(&sample, file) == QRES_OK) {
-        time_check_briefly(&sample.cells, &times.key, &verdict);
+    if (times.is_given) { /* the user has left that column out */
+        verdict.doubts &= ~(unsigned)TIME_DOUBT_DIVIDED;
     }
-    if (close_file_sample(&sample, &ignored) != QRES_OK) {
-        return false;
-    }
-    verdict.doubts &= times.is_given ? ~(unsigned)TIME_DOUBT_DIVIDED : ~0u;
-    time_verdict_warning(&verdict, out);
-    return out[0] != '\0';
+    atomic_store(&file->self->has_sure_times,
+                 verdict.doubts == 0 && !verdict.may_be_ordered);
+    range = files_read_range(job->from, job->to, times.key.format);
+    return files_check_range(file, &times, &range, &verdict, fault);
 }

@@ -92,12 +92,12 @@ struct qres_file {
     struct printer printer; /* never printed from: what is known of columns */
     struct qres_info info;
     struct files_preamble preamble;
-    struct qres_field *fields;     /* [info.field_count] */
-    struct qres_logical *types;    /* likewise */
-    struct string_array texts;     /* of the fields */
-    atomic_bool has_checked_times; /* see files_warn_of_row_times */
-    atomic_bool claims_warning;    /* a thread writes encoding_warning */
-    atomic_bool has_warning;       /* and has finished */
+    struct qres_field *fields;  /* [info.field_count] */
+    struct qres_logical *types; /* likewise */
+    struct string_array texts;  /* of the fields */
+    atomic_bool has_sure_times; /* see files_check_query */
+    atomic_bool claims_warning; /* a thread writes encoding_warning */
+    atomic_bool has_warning;    /* and has finished */
     char encoding_warning[ENCODING_PROBLEM_SIZE + 64];
     char *name;         /* as errors say it */
     const char *blamed; /* the same of its prior's file; or NULL */
@@ -161,10 +161,6 @@ int files_check_end(const struct qres_file *file, struct fault *fault);
 /* files_text.c: notifies once per file of names that reading would refuse. */
 void files_check_encoding(const struct qres_file *file,
                           const struct table_encoding *encoding);
-/* Warns of doubtful times. */
-struct pack_counts;
-void files_say_time_warning(const struct qres_file *file,
-                            const struct pack_counts *counts);
 /* files_export.c: what was chosen by time may lack rows that have none. */
 void files_say_times(const struct qres_file *file,
                      const struct qres_counts *counts);

@@ -586,7 +586,11 @@ static int begin(struct printer *printer, struct fault *fault) {
     if (printer->source.kind == SOURCE_CSV) {
         RETURN_IF_ERROR(open_text_decoder(printer));
     }
-    return job->in->can_seek ? read_needed_index(printer, fault) : QRES_OK;
+    RETURN_IF_ERROR(job->in->can_seek ? read_needed_index(printer, fault)
+                                      : QRES_OK);
+    return NATIVE_ONLY(job->check_range != NULL && printer->filter_count != 0)
+               ? selection_check_range(printer, fault)
+               : QRES_OK;
 }
 
 void printer_close(struct printer *printer) {

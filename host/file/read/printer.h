@@ -62,7 +62,9 @@ struct print_job {
     print_refuse *refuse;           /* NULL: omitted rows are only counted */
     /* For print_rows; see files_skip_damage. NULL: damage is an error. */
     int (*skip_damage)(const struct qres_file *file, struct fault *fault);
-    const struct qres_file *file; /* for these three */
+    /* Called if a bound is near the rows, to test their times; or NULL. */
+    int (*check_range)(const struct print_job *job, struct fault *fault);
+    const struct qres_file *file; /* for these four */
     bool converts_syntax;         /* CSV output is never JSON or aligned text */
     bool wants_times; /* they are looked for even if no span needs them */
     const struct qres_prior *prior; /* for a file that names it; or NULL */
@@ -242,6 +244,8 @@ int selection_parse_bound(const char *option, const char *text,
 int selection_compare_time(const struct qres_moment *row,
                            const struct qres_moment *bound);
 int selection_times(struct printer *printer, struct fault *fault);
+/* Calls job->check_range, unless both bounds are days away from all rows. */
+int selection_check_range(const struct printer *printer, struct fault *fault);
 int selection_rows_by_time(struct printer *printer);
 /*
  * Reads all selected rows, and counts those with a time in span->known. A text

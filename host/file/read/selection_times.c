@@ -491,6 +491,39 @@ bool selection_has_place_by_time(const struct printer *printer,
            is_in_span(printer->job, &printer->filters[0], &range[0], &range[1]);
 }
 
+static bool is_near_bound(const char *text, const struct qres_moment *bound,
+                          const struct qres_moment range[2]) {
+    int64_t day = bound->clock_ns / DAY_NS;
+
+    return text != NULL && day >= range[0].clock_ns / DAY_NS - 2 &&
+           day <= range[1].clock_ns / DAY_NS + 2;
+}
+
+int selection_check_range(const struct printer *printer, struct fault *fault) {
+    const struct print_job *job = printer->job;
+    const struct time_trial *trial =
+        date_evidence_find(&printer->times.evidence, &printer->times.key);
+
+    for (size_t i = 0; i < printer->index.places.count; i++) {
+        const struct group_place *place = &printer->index.places.items[i];
+        struct qres_moment range[2];
+
+        if (trial != NULL && printer->index.places.count == 1) {
+            range[0] = (struct qres_moment){.clock_ns = trial->low};
+            range[1] = (struct qres_moment){.clock_ns = trial->high};
+        } else if (place->group.schema_offset !=
+                       printer->reader.schema_offset ||
+                   !find_place_times(printer, place, range)) {
+            return job->check_range(job, fault);
+        }
+        if (is_near_bound(job->from, &printer->filters[0].from, range) ||
+            is_near_bound(job->to, &printer->filters[0].to, range)) {
+            return job->check_range(job, fault);
+        }
+    }
+    return QRES_OK;
+}
+
 static void add_group_time(struct group_times *times,
                            const struct qres_moment *time) {
     int64_t *clocks = times->clocks_ns;

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "fault.h"
 #include "file_read_private.h"
 #include "text_csv.h"
 #include "utf8.h"
@@ -15,7 +16,6 @@
 #define CHECK_MINUTE_NS INT64_C(60000000000)
 #define CHECK_HOUR_NS   (60 * CHECK_MINUTE_NS)
 #define JUMP_NS         (UINT64_C(70) * 365 * TIME_DAY_NS)
-#define YEAR_2045_NS    (27394 * TIME_DAY_NS)
 #define RUN_COUNT       16 /* of consecutive rows, spread over the table */
 #define GLANCE_ROWS     64
 #define LABEL_COLUMNS   16 /* that are examined */
@@ -77,6 +77,16 @@ void time_course_add(struct time_course *course, int64_t clock_ns) {
     }
 }
 
+bool time_course_is_daily(const struct time_course *course) {
+    int64_t spread = course->latest - course->earliest;
+
+    return course->unit == TIME_DAY_NS ||
+           (course->days != 0 && course->unit != 0 &&
+            (spread == 0 || spread == CHECK_HOUR_NS ||
+             (spread == 23 * CHECK_HOUR_NS &&
+              course->step >= (uint64_t)spread)));
+}
+
 static bool fits_half_day(const struct time_course *course) {
     return course->earliest >= CHECK_HOUR_NS &&
            course->latest < 13 * CHECK_HOUR_NS;
@@ -98,21 +108,11 @@ static bool is_brief_clock(const struct time_key *key, struct qres_cell clock) {
            digits < (strstr(format, "%S") != NULL ? 6u : 4u);
 }
 
-static bool doubts_century(const struct time_course *course,
-                           const char *format) {
-    return (course->jumps != 0 || course->high >= YEAR_2045_NS) &&
-           qres_moment_find(format, "y") != NULL &&
-           qres_moment_find(format, "C") == NULL;
-}
-
 unsigned time_course_doubts(const struct time_course *course,
                             const struct time_key *key,
                             struct qres_cell clock) {
     unsigned doubts = 0;
 
-    if (doubts_century(course, key->format)) {
-        doubts |= TIME_DOUBT_CENTURY;
-    }
     if (course->latest != 0 && course->latest < CHECK_HOUR_NS &&
         course->days != 0 && is_brief_clock(key, clock)) {
         doubts |= TIME_DOUBT_CROWDED;
@@ -131,19 +131,6 @@ unsigned time_course_doubts(const struct time_course *course,
         doubts |= TIME_DOUBT_HALF_DAY;
     }
     return doubts;
-}
-
-bool time_is_zero_date(struct qres_cell cell) {
-    size_t zeros = 0;
-
-    cell = time_cell_trim(cell);
-    for (size_t i = 0; i < cell.size && zeros < 8; i++) {
-        if (!is_byte_in(cell.text[i], "0-/.")) {
-            return false;
-        }
-        zeros += cell.text[i] == '0';
-    }
-    return zeros == 8;
 }
 
 /* ---- a sample of the rows ----------------------------------------------- */
@@ -267,11 +254,6 @@ void time_reading_run(struct time_reading *reading,
         if (next->state != TIME_KNOWN) {
             continue;
         }
-        if (time >= 0 && time < TIME_DAY_NS &&
-            time_is_zero_date(next->texts[0])) {
-            reading->zero_dates++;
-            continue;
-        }
         if (reading->course.known == 0) {
             reading->known_row = row;
         }
@@ -279,6 +261,69 @@ void time_reading_run(struct time_reading *reading,
         time_course_add(&reading->course, time);
     }
     reading->is_shared = shares_times(reading, cells);
+}
+
+/* The time of a row, counted from the last one if `is_reversed`; or INT64_MIN. */
+static int64_t read_row_clock(const struct time_cells *cells,
+                              const struct time_key *key, bool is_reversed,
+                              uint32_t row) {
+    struct sampled_row next = {.state = TIME_MISSING};
+
+    if (row < cells->row_count) {
+        read_sampled_row(cells, key,
+                         is_reversed ? cells->row_count - 1 - row : row,
+                         &(struct sampled_row){.state = TIME_MISSING}, &next);
+    }
+    return next.state == TIME_KNOWN ? next.clock_ns : INT64_MIN;
+}
+
+static bool ends_with_midnight(const struct time_cells *cells,
+                               const struct time_key *key, bool is_reversed,
+                               bool *is_regular) {
+    uint32_t row = cells->row_count / 3;
+    int64_t times[3] = {read_row_clock(cells, key, is_reversed, row)};
+    unsigned count = 1;
+    int64_t midnight;
+
+    if (times[0] == INT64_MIN) {
+        return false;
+    }
+    midnight = times[0] - time_of_day(times[0]);
+    /* Bisects for the last row of that date. */
+    for (uint32_t end = cells->row_count; end - row > 1;) {
+        uint32_t middle = row + (end - row) / 2;
+        int64_t time = read_row_clock(cells, key, is_reversed, middle);
+
+        if (time >= midnight && time < midnight + TIME_DAY_NS) {
+            row = middle;
+            times[0] = time;
+        } else {
+            end = middle;
+        }
+    }
+    /* The two times before it; several sensors may share each. */
+    for (uint32_t i = 1;
+         times[0] == midnight && count < 3 && i <= TIME_SAMPLE_ROWS; i++) {
+        times[count] = read_row_clock(cells, key, is_reversed, row - i);
+        count += times[count] != times[count - 1];
+    }
+    if (count < 3 || times[2] <= midnight || times[1] < times[2] ||
+        times[1] < midnight + 18 * CHECK_HOUR_NS ||
+        times[1] >= midnight + TIME_DAY_NS ||
+        read_row_clock(cells, key, is_reversed, row + 1) ==
+            midnight + TIME_DAY_NS) {
+        return false;
+    }
+    *is_regular = times[1] - times[2] == midnight + TIME_DAY_NS - times[1];
+    return true;
+}
+
+bool time_finds_late_midnight(const struct time_cells *cells,
+                              const struct time_key *key, bool *is_regular) {
+    return qres_moment_find(key->format, "HI") != NULL &&
+           qres_moment_find(key->format, "noL") == NULL &&
+           (ends_with_midnight(cells, key, false, is_regular) ||
+            ends_with_midnight(cells, key, true, is_regular));
 }
 
 /* The step of a format, or a day if all rows are at midnight; 0: seconds. */
@@ -305,8 +350,9 @@ static bool is_plainly_right(const struct time_cells *cells,
     bool has_clock = qres_moment_parts(key->format) != QRES_MOMENT_DAY;
 
     time_reading_run(&glance, cells, GLANCE_ROWS);
-    return glance.distinct > 1 && !doubts_century(course, key->format) &&
-           glance.zero_dates == 0 && (key->count == 1 || glance.invalid == 0) &&
+    return glance.distinct > 1 && time_future_century(cells, &glance) == 0 &&
+           !time_finds_late_midnight(cells, key, &(bool){false}) &&
+           (key->count == 1 || glance.invalid == 0) &&
            ((glance.distinct == course->known && !glance.is_shared) ||
             find_resolution(&glance) == 0) &&
            (!has_clock || key->count == 1 || course->latest >= CHECK_HOUR_NS) &&
@@ -322,7 +368,7 @@ static unsigned add_guessed_column(const struct time_cells *cells,
     struct qres_cell cell =
         time_cell_at(cells, cells->row_count / 2, column, room);
 
-    if (time_is_zero_date(cell) || cell.size == 0) {
+    if (qres_cell_trim(cell, "0-/.: T", "").size == 0) { /* null */
         cell = time_cell_at(cells, 0, column, room);
     }
     if (cell.size < 5 || qres_moment_guess(cell, format, 1) == 0) {
@@ -422,11 +468,9 @@ void time_check(const struct time_cells *cells, const struct time_key *key,
     time_reading_run(&own, cells, TIME_SAMPLE_ROWS);
     verdict->course = own.course;
     verdict->shared_ns = own.is_shared ? find_resolution(&own) : 0;
-    verdict->doubts =
-        (own.zero_dates != 0 ? TIME_DOUBT_ZERO_DATE : 0) |
-        time_course_doubts(&own.course, key,
-                           time_cell_at(cells, own.known_row,
-                                        key->columns[key->count - 1], room));
+    verdict->doubts = time_course_doubts(
+        &own.course, key,
+        time_cell_at(cells, own.known_row, key->columns[key->count - 1], room));
     if (own.course.known != 0 &&
         (qres_moment_parts(key->format) & QRES_MOMENT_DAY) != 0) {
         time_complete(cells, &own, verdict);
@@ -473,9 +517,7 @@ bool time_check_improve(const struct time_cells *cells, struct time_key *key,
         best = find_given_date(cells, key);
     }
     time_check_briefly(cells, &best, verdict);
-    /* No rows can confirm a century. */
     if (verdict->better.count != 0 &&
-        qres_moment_find(verdict->better.format, "C") == NULL &&
         (is_given ? time_key_same_columns(&verdict->better, key)
                   : verdict->is_certain)) {
         best = verdict->better;
@@ -575,8 +617,7 @@ bool time_check_has_labels(const struct time_cells *cells,
 
 const char *time_doubt_text(unsigned doubts) {
     static const char *const texts[] = {
-        "two-digit years are read as 1969 to 2068",
-        "the zero date is read as 1970-01-01",
+        "00:00 follows the evening of the same date",
         "all rows fall into the first hour of their day",
         "the hours run from 1 to 12 without AM or PM",
         "the rows of one time are ordered by",
@@ -601,25 +642,32 @@ void time_verdict_describe(const struct time_verdict *verdict, unsigned doubts,
                    has_divider ? "\"" : "");
 }
 
+int time_verdict_refuse(const struct time_verdict *verdict, unsigned doubts,
+                        struct fault *fault) {
+    char problem[TIME_DOUBT_SIZE];
+    char remedy[TIME_DOUBT_SIZE];
+
+    time_verdict_describe(verdict, doubts, problem, sizeof problem);
+    (void)snprintf(remedy, sizeof remedy,
+                   "specify --time '%s' --time-format '%s'", verdict->columns,
+                   verdict->better.format);
+    if (verdict->better.count == 0 ||
+        strlen(problem) + strlen(remedy) + 2 >= sizeof fault->reason) {
+        (void)snprintf(remedy, sizeof remedy,
+                       "correct or confirm them with --time and --time-format");
+    }
+    return fault_set(fault, QRES_E_ARG, "%s; %s", problem, remedy);
+}
+
 void time_verdict_warning(const struct time_verdict *verdict,
                           char out[TIME_DOUBT_SIZE]) {
-    size_t size;
+    struct fault refusal = {0};
 
     out[0] = '\0';
-    if (verdict->doubts == 0) {
-        return;
-    }
-    time_verdict_describe(verdict, verdict->doubts, out, TIME_DOUBT_SIZE);
-    size = strlen(out);
-    if (verdict->better.count != 0) {
-        (void)snprintf(out + size, TIME_DOUBT_SIZE - size,
-                       "; try --time '%s' --time-format '%s'", verdict->columns,
-                       verdict->better.format);
-    } else {
-        (void)snprintf(out + size, TIME_DOUBT_SIZE - size, "; %s",
-                       verdict->doubts == TIME_DOUBT_ZERO_DATE
-                           ? "leave such cells empty"
-                           : "correct or confirm them with --time and "
-                             "--time-format");
+    if (verdict->doubts != 0) {
+        (void)time_verdict_refuse(verdict, verdict->doubts, &refusal);
+        (void)snprintf(out, TIME_DOUBT_SIZE,
+                       "time ranges may be refused because of %s",
+                       refusal.reason);
     }
 }

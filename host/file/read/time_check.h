@@ -33,14 +33,16 @@ struct time_course {
 
 void time_course_add(struct time_course *course, int64_t clock_ns);
 
+/* Whether all times may be midnights, also of a zone with summer time. */
+bool time_course_is_daily(const struct time_course *course);
+
 enum time_doubt {
-    TIME_DOUBT_CENTURY = 1,
-    TIME_DOUBT_ZERO_DATE = 2,
-    TIME_DOUBT_CROWDED = 4,  /* into the first hour of each day */
-    TIME_DOUBT_HALF_DAY = 8, /* AM and PM are missing */
-    TIME_DOUBT_DIVIDED = 16, /* by a column that is not in the key */
-    TIME_DOUBT_MISFIT = 32,  /* another format reads many more rows */
-    TIME_DOUBT_PERIODS = 64  /* their length differs from day to day */
+    TIME_DOUBT_MIDNIGHT = 1, /* it follows the evening of the same date */
+    TIME_DOUBT_CROWDED = 2,  /* into the first hour of each day */
+    TIME_DOUBT_HALF_DAY = 4, /* AM and PM are missing */
+    TIME_DOUBT_DIVIDED = 8,  /* by a column that is not in the key */
+    TIME_DOUBT_MISFIT = 16,  /* another format reads many more rows */
+    TIME_DOUBT_PERIODS = 32  /* their length differs from day to day */
 };
 
 /* The doubts that follow from a course alone. `clock` is a row's last cell. */
@@ -48,9 +50,6 @@ unsigned time_course_doubts(const struct time_course *course,
                             const struct time_key *key, struct qres_cell clock);
 /* Describes the first of some doubts. */
 const char *time_doubt_text(unsigned doubts);
-
-/* Whether a cell begins like 0000-00-00. */
-bool time_is_zero_date(struct qres_cell cell);
 
 /* ==== The check (time_check.c) ============================================ */
 
@@ -67,6 +66,7 @@ struct time_cells {
     uint32_t row_count;
     uint32_t column_count;
     uint64_t total_rows; /* of which these are a sample; or 0 */
+    int64_t now_s;       /* when a new table is written; or 0 */
     bool is_stream; /* more rows follow, and the choice cannot wait for them */
 };
 
@@ -110,7 +110,10 @@ bool time_check_has_labels(const struct time_cells *cells,
 /* The problem of the first of `doubts`, without a remedy. */
 void time_verdict_describe(const struct time_verdict *verdict, unsigned doubts,
                            char *out, size_t size);
-/* The problem and its remedy; "" without doubts. */
+/* Fails with that problem and its remedy. */
+int time_verdict_refuse(const struct time_verdict *verdict, unsigned doubts,
+                        struct fault *fault);
+/* Tells the writer of a table what a range will need; "" without doubts. */
 void time_verdict_warning(const struct time_verdict *verdict,
                           char out[TIME_DOUBT_SIZE]);
 
@@ -125,7 +128,6 @@ struct time_reading {
     uint32_t rows;
     uint32_t distinct;
     uint32_t invalid;
-    uint32_t zero_dates;
     uint32_t known_row; /* the first in the table that has a time */
     bool is_shared;     /* many rows have the same time */
 };
@@ -139,6 +141,12 @@ struct qres_cell time_cell_at(const struct time_cells *cells, uint32_t row,
 /* Reads up to `count` rows by reading->key. Gives up if most are invalid. */
 void time_reading_run(struct time_reading *reading,
                       const struct time_cells *cells, uint32_t count);
+/*
+ * Whether a date in the middle of the table ends with its own midnight. If so,
+ * `is_regular` tells whether the next midnight would continue the steps.
+ */
+bool time_finds_late_midnight(const struct time_cells *cells,
+                              const struct time_key *key, bool *is_regular);
 
 enum time_column_kind {
     TIME_COLUMN_OTHER,
@@ -155,6 +163,9 @@ enum time_column_kind {
 /* What the name of a column suggests. */
 enum time_column_kind time_column_kind(const struct time_cells *cells,
                                        uint32_t column);
+/* If two-digit years lie after next year, the first year to use; else 0. */
+int time_future_century(const struct time_cells *cells,
+                        const struct time_reading *reading);
 /* Looks for a better reading than `own`, and adds the doubts that it raises. */
 void time_complete(const struct time_cells *cells,
                    const struct time_reading *own,

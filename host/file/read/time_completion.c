@@ -380,8 +380,11 @@ static struct time_key find_date_key(const struct completion *search) {
     struct qres_cell cell = time_cell_at(search->cells, search->own->known_row,
                                          key.columns[0], room);
 
-    if (cell.size >= 19 && memcmp(cell.text + 10, "T00:00:00", 9) == 0) {
-        strcpy(key.format, "%Y-%m-%d"); /* see time_cells_read */
+    /* A typed date has the format of timestamps; see also time_cells_read. */
+    if (cell.size >= 19
+            ? memcmp(cell.text + 10, "T00:00:00", 9) == 0
+            : cell.size == 10 && strncmp(key.format, "%Y-%m-%dT", 9) == 0) {
+        strcpy(key.format, "%Y-%m-%d");
     } else if (key.count > count_date_columns(&key) && clock > key.format) {
         key.format[clock - key.format - 1] = '\0';
     }
@@ -640,37 +643,88 @@ static void try_halves(struct completion *search) {
     }
 }
 
-/*
- * Suggests the hundred years from the decade of the oldest row. The order of
- * the rows fits any century, so years up to 30 are taken for this one.
- */
-static void try_century(struct completion *search) {
-    const struct time_reading *own = search->own;
-    const struct time_course *course = &own->course;
-    struct time_reading reading = {.key = own->key};
-    char *format = reading.key.format;
-    size_t size = strlen(format);
-    int64_t ends = course->first > course->last ? course->first : course->last;
-    int date[3] = {0};
-    int year;
+int time_future_century(const struct time_cells *cells,
+                        const struct time_reading *reading) {
+    const char *format = reading->key.format;
+    int today[3];
 
-    (void)qres_timestamp_date(
-        (course->jumps != 0 ? ends : course->low) / TIME_DAY_NS, date);
-    year = (date[0] > 2030 ? date[0] - 100 : date[0]) / 10 * 10;
-    if (qres_moment_is_extended(format) && !time_key_has_parts(&own->key)) {
-        size = time_key_date_size(&own->key);
-    } else if (!time_key_has_parts(&own->key)) {
-        size = strlen(find_date_key(search).format);
+    /* A clock that was never set is before this rule existed. */
+    return qres_moment_find(format, "y") != NULL &&
+                   qres_moment_find(format, "C") == NULL &&
+                   qres_timestamp_date(cells->now_s / 86400, today) &&
+                   today[0] >= 2026 &&
+                   reading->course.high / TIME_DAY_NS >=
+                       qres_timestamp_days(today[0] + 2, 1, 1)
+               ? today[0] + 2 - 100
+               : 0;
+}
+
+/* Inserts a directive without text into the best format, and reads the rows. */
+static bool read_with_directive(const struct completion *search, size_t at,
+                                const char *directive,
+                                struct time_reading *reading) {
+    const struct time_key *key = &search->best.key;
+
+    reading->key = *key;
+    if ((size_t)snprintf(reading->key.format, sizeof key->format, "%.*s%s%s",
+                         (int)at, key->format, directive,
+                         key->format + at) >= sizeof key->format) {
+        return false;
     }
-    if ((size_t)snprintf(format + size, sizeof reading.key.format - size,
-                         "%%%dC%s", year, own->key.format + size) <
-        sizeof reading.key.format - size) {
-        time_reading_run(&reading, search->cells, TIME_SAMPLE_ROWS);
-        if (reading.course.jumps == 0 &&
-            reading.course.known >= course->known) {
-            search->best = reading;
-            search->is_certain = false;
-        }
+    time_reading_run(reading, search->cells, TIME_SAMPLE_ROWS);
+    return reading->course.known >= search->best.course.known;
+}
+
+static bool read_in_century(const struct completion *search, int first_year,
+                            struct time_reading *reading) {
+    const struct time_key *key = &search->best.key;
+    size_t size = strlen(key->format);
+    char directive[16];
+
+    if (!time_key_has_parts(key)) {
+        size = qres_moment_is_extended(key->format)
+                   ? time_key_date_size(key)
+                   : strlen(find_date_key(search).format);
+    }
+    (void)snprintf(directive, sizeof directive, "%%%dC", first_year);
+    return read_with_directive(search, size, directive, reading);
+}
+
+/* Moves years out of the future, with the years that lead up to them. */
+static void try_century(struct completion *search) {
+    int year = time_future_century(search->cells, &search->best);
+    struct time_reading past;
+    struct time_reading joined;
+    const struct time_course *course = &past.course;
+    int oldest[3];
+
+    if (year == 0 || !read_in_century(search, year, &past)) {
+        return;
+    }
+    if (course->jumps != 0 &&
+        qres_timestamp_date(
+            (course->first > course->last ? course->first : course->last) /
+                TIME_DAY_NS,
+            oldest) &&
+        read_in_century(search, oldest[0] - 100, &joined) &&
+        joined.course.jumps == 0 && joined.course.steady > course->steady) {
+        past = joined;
+    }
+    search->best = past;
+}
+
+static void try_late_midnight(struct completion *search) {
+    const struct time_key *key = &search->best.key;
+    struct time_reading reading;
+    bool is_regular;
+
+    if (!time_finds_late_midnight(search->cells, key, &is_regular)) {
+        return;
+    }
+    search->verdict->doubts |= TIME_DOUBT_MIDNIGHT;
+    if (read_with_directive(search, strlen(key->format), "%L", &reading)) {
+        search->best = reading;
+        search->is_certain &= is_regular;
     }
 }
 
@@ -692,7 +746,8 @@ static void note_divider(struct completion *search, uint32_t column) {
 /* Only minutes divide full timestamps, unless they belong to other hours. */
 static bool may_divide(const struct completion *search,
                        const struct clock_column *column) {
-    if (search->own->course.unit == TIME_DAY_NS || search->own->key.count > 1) {
+    if (time_course_is_daily(&search->own->course) ||
+        search->own->key.count > 1) {
         return column->kind != TIME_COLUMN_OTHER;
     }
     for (uint32_t i = 0; i < search->count; i++) {
@@ -807,10 +862,10 @@ void time_complete(const struct time_cells *cells,
         qres_moment_find(best->key.format, "pP") == NULL) {
         try_halves(&search);
     }
-    if (strcmp(best->key.format, own->key.format) == 0 &&
-        (verdict->doubts & TIME_DOUBT_CENTURY) != 0) {
-        try_century(&search);
+    if (!cells->is_stream) {
+        try_late_midnight(&search);
     }
+    try_century(&search);
     if (strcmp(best->key.format, own->key.format) != 0) {
         verdict->better = best->key;
         verdict->is_certain = search.is_certain;

@@ -20,7 +20,7 @@ bool time_span_is_ordered(const struct qres_shape *shape, const char *format) {
     /* 12:30 AM comes before 1:30 AM, and AM is no part of the number. */
     return (shape->kind == QRES_SHAPE_EPOCH && !shape->nudged) ||
            (shape->kind == QRES_SHAPE_TIME &&
-            qres_moment_find(format, "pPC") == NULL &&
+            qres_moment_find(format, "pPCL") == NULL &&
             (shape->layout.order == QRES_ORDER_NONE ||
              (format[1] == first && !is_swapped)));
 }
@@ -39,10 +39,12 @@ bool time_span_place(struct time_span *span, const struct time_key *key,
                      const struct group_place *place) {
     QRES_ASSERT(key->count != 0);
     span->known = 1;
+    /* Stored two-digit years run from 69 to 68, unlike their times. */
     return place->has_range && place->missing == 0 &&
            time_span_is_ordered(shape, key->format) &&
            read_number(shape, place->low, key->format, &span->first) &&
-           read_number(shape, place->high, key->format, &span->last);
+           read_number(shape, place->high, key->format, &span->last) &&
+           span->first.clock_ns <= span->last.clock_ns;
 }
 
 static void widen(struct time_span *span, const struct qres_moment *first,

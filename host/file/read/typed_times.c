@@ -67,7 +67,10 @@ int typed_times_choose(struct typed_times *times,
     times->is_timestamp =
         key->count == 1 && batch_is_time(schema->fields[key->columns[0]].kind);
     if (times->is_timestamp) {
+        bool ends_days = qres_moment_find(key->format, "L") != NULL;
+
         memcpy(key->format, iso, sizeof iso);
+        strcpy(key->format + strlen(iso), ends_days ? "%L" : "");
     }
     return QRES_OK;
 }
@@ -171,11 +174,15 @@ enum time_state typed_cells_time(const char *format,
     }
     if (count == 1 || (count == 2 && is_date_and_clock(types))) {
         *moment = moment_of(types, first.integer);
-        return count == 2 && typed_is_midnight(types, first.integer)
-                   ? add_time_of_day(&types[1],
-                                     batch_value_at(&types[1], &cells[1], row),
-                                     moment)
-                   : TIME_KNOWN;
+        state = count == 2 && typed_is_midnight(types, first.integer)
+                    ? add_time_of_day(&types[1],
+                                      batch_value_at(&types[1], &cells[1], row),
+                                      moment)
+                    : TIME_KNOWN;
+        if (moment->clock_ns % TIME_DAY_NS == 0 && strstr(format, "%L")) {
+            moment->clock_ns += TIME_DAY_NS;
+        }
+        return state;
     }
     state = parse_typed_cells(format, types, cells, count, row, moment);
     if (state == TIME_KNOWN || typed_is_midnight(types, first.integer) ||
@@ -205,8 +212,8 @@ bool typed_times_range(const struct typed_times *times,
     struct batch_type type = batch_schema_type(&table->schema, column);
 
     if (!times->is_timestamp || !place->has_range || place->missing != 0 ||
-        place->low == INT64_MIN || place->low > place->high ||
-        place->high > INT64_MAX - storage->phase) {
+        strstr(times->key.format, "%L") != NULL || place->low == INT64_MIN ||
+        place->low > place->high || place->high > INT64_MAX - storage->phase) {
         return false;
     }
     type.kind = storage->type.kind;

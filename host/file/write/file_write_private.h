@@ -478,10 +478,6 @@ int table_times_check(struct table_groups *first,
                       const struct time_columns *guessed, bool is_given,
                       struct time_key *key, char warning[TIME_DOUBT_SIZE],
                       struct fault *fault);
-/* For each row group. An earlier warning stays. */
-void table_times_note_zero_dates(const struct qres_schema *names,
-                                 const struct qres_table_group *group,
-                                 char warning[TIME_DOUBT_SIZE]);
 /* An append that names the columns of an extended key keeps its format. */
 void table_times_keep_stored(const struct input *file, struct time_key *key);
 

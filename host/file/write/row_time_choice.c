@@ -18,6 +18,7 @@
 #include "table_head.h"
 #include "table_restorer.h"
 #include "typed_table.h"
+#include "wall_clock.h"
 
 #define CHOICE_ROWS_MAX  4096
 #define CHOICE_CELLS_MAX ((uint32_t)1 << 17)
@@ -434,30 +435,6 @@ static struct qres_cell get_typed_cell(void *context, uint32_t row,
                               batch_text_write(&type, &value, 0, room)};
 }
 
-static void note_typed_zero_dates(const struct time_cells *cells,
-                                  char warning[TIME_DOUBT_SIZE]) {
-    const struct choice_sample *sample = cells->context;
-    struct time_verdict verdict = {0};
-    char room[TIME_ROOM_SIZE];
-
-    for (uint32_t i = 0; i < cells->column_count && verdict.doubts == 0; i++) {
-        const struct qres_field *field = &sample->schema->fields[i];
-        bool is_time =
-            field->kind == QRES_TEXT && time_name_rank(field->name) != 0 &&
-            batch_schema_type(sample->schema, i).logical != QRES_LOGICAL_BINARY;
-
-        for (uint32_t row = 0; is_time && row < cells->row_count; row++) {
-            if (time_is_zero_date(cells->get(cells->context, row, i, room))) {
-                verdict.doubts = TIME_DOUBT_ZERO_DATE;
-                (void)snprintf(verdict.name, sizeof verdict.name, "%s",
-                               field->name);
-                break;
-            }
-        }
-    }
-    time_verdict_warning(&verdict, warning);
-}
-
 int row_time_complete(const struct batch_schema *schema,
                       const struct typed_slice *rows, struct time_key *key,
                       bool is_given, char warning[TIME_DOUBT_SIZE]) {
@@ -466,13 +443,11 @@ int row_time_complete(const struct batch_schema *schema,
     const struct time_cells cells = {.get = get_typed_cell,
                                      .context = &sample,
                                      .row_count = rows->count,
-                                     .column_count = schema->count};
+                                     .column_count = schema->count,
+                                     .now_s = wall_clock_s()};
     struct time_columns times = {.key = *key};
     struct time_verdict verdict;
 
-    if (key->count == 0) {
-        note_typed_zero_dates(&cells, warning);
-    }
     if (qres_moment_is_extended(key->format) || !time_check_may_apply(&cells)) {
         return QRES_OK;
     }
@@ -487,9 +462,7 @@ int row_time_complete(const struct batch_schema *schema,
         *key = times.key;
         time_key_loosen(key);
     }
-    if (verdict.doubts != 0) {
-        time_verdict_warning(&verdict, warning);
-    }
+    time_verdict_warning(&verdict, warning);
     return QRES_OK;
 }
 

@@ -791,10 +791,6 @@ static void run_group_task(void *context, uint32_t index, uint32_t worker) {
     } else {
         schema_builder_add(&table->schema, tasks->group);
     }
-    if (NATIVE_ONLY(index != 0 && table->job->checks_times)) {
-        table_times_note_zero_dates(&table->names.schema, tasks->group,
-                                    table->time_warning);
-    }
 }
 
 static int put_group(struct table_packer *table,

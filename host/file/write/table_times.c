@@ -11,6 +11,7 @@
 #include "table_restorer.h"
 #include "text_csv.h"
 #include "time_columns.h"
+#include "wall_clock.h"
 
 static struct qres_cell get_group_cell(void *context, uint32_t row,
                                        uint32_t column,
@@ -51,7 +52,8 @@ int table_times_check(struct table_groups *first,
     const struct time_cells cells = {.get = get_group_cell,
                                      .context = first,
                                      .row_count = first->table.group.rows,
-                                     .column_count = first->column_count};
+                                     .column_count = first->column_count,
+                                     .now_s = wall_clock_s()};
     struct time_verdict verdict;
     struct time_columns times;
     uint32_t serial;
@@ -87,38 +89,6 @@ int table_times_check(struct table_groups *first,
     }
     time_verdict_warning(&verdict, warning);
     return QRES_OK;
-}
-
-/* A zero date has no number, so only such cells are examined. */
-static bool has_zero_date(const struct qres_table_group *group,
-                          uint32_t index) {
-    const struct qres_table_column *column = &group->column[index];
-
-    if (column->shape.kind != QRES_SHAPE_TIME || column->missing_count == 0 ||
-        group->spans == NULL) {
-        return false;
-    }
-    for (uint32_t row = 0; row < group->rows; row++) {
-        if (column->cells[row] == qres_type_missing(QRES_TYPE_I64) &&
-            time_is_zero_date(qres_group_source_cell(group, row, index))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-void table_times_note_zero_dates(const struct qres_schema *names,
-                                 const struct qres_table_group *group,
-                                 char warning[TIME_DOUBT_SIZE]) {
-    for (uint32_t i = 0; i < group->columns && warning[0] == '\0'; i++) {
-        if (has_zero_date(group, i)) {
-            struct time_verdict verdict = {.doubts = TIME_DOUBT_ZERO_DATE};
-
-            time_key_name(&(struct time_key){{i}, 1, ""}, names, verdict.name,
-                          sizeof verdict.name);
-            time_verdict_warning(&verdict, warning);
-        }
-    }
 }
 
 void table_times_keep_stored(const struct input *file, struct time_key *key) {

@@ -595,13 +595,11 @@ void column_time_follow(struct lines *lines, const struct time_key *key,
                         const struct qres_cell *cells, int64_t time_ns) {
     struct time_course *course = &lines->order.course;
     char problem[TIME_DOUBT_SIZE];
-    unsigned doubts = TIME_DOUBT_ZERO_DATE;
+    unsigned doubts;
 
-    if (!time_is_zero_date(cells[0])) {
-        time_course_add(course, time_ns);
-        doubts = time_course_doubts(course, key, cells[key->count - 1]) &
-                 (course->days < 2 ? TIME_DOUBT_PERIODS : ~0u);
-    }
+    time_course_add(course, time_ns);
+    doubts = time_course_doubts(course, key, cells[key->count - 1]) &
+             (course->days < 2 ? TIME_DOUBT_PERIODS : ~0u);
     if (doubts != 0 && (lines->notified >> NOTICE_DOUBTFUL_TIMES & 1u) == 0) {
         (void)snprintf(problem, sizeof problem, "doubtful timestamps: %s",
                        time_doubt_text(doubts));

@@ -109,7 +109,7 @@ bool qres_date_days(const struct qres_short_date *date, uint8_t order,
                                                      : 1];
 
     if (!date->has_century) {
-        year += year < 69 ? 2000 : 1900;
+        year = qres_date_full_year(year);
     }
     if (order == QRES_ORDER_NONE || !qres_timestamp_is_day(year, month, day) ||
         (order == QRES_ORDER_YMD && date->has_century)) {

@@ -31,6 +31,8 @@ struct reading {
     int32_t offset_s;
     unsigned parts;
     bool has_short_year;
+    bool has_date;     /* a zero date has no other sign of it */
+    bool ends_day;     /* at 00:00 */
     bool is_surplus;   /* a count is in the 25th hour of its day */
     bool is_unbounded; /* it may also be later */
     bool has_minute;
@@ -371,10 +373,11 @@ static void take_field(struct reading *reading, char letter, unsigned least,
     switch (letter) {
     case 'Y':
         reading->year = take_digits(reading, 4, 4);
+        reading->has_date = true;
         break;
     case 'y':
         reading->year = take_digits(reading, 2, 2);
-        reading->year += reading->year < 69 ? 2000 : 1900;
+        reading->year = qres_date_full_year(reading->year);
         reading->has_short_year = true;
         break;
     case 'm':
@@ -415,6 +418,9 @@ static void take_field(struct reading *reading, char letter, unsigned least,
         break;
     case 'E':
         skip_interval_end(reading);
+        break;
+    case 'L':
+        reading->ends_day = true;
         break;
     case 'a':
         take_weekday(reading);
@@ -504,6 +510,7 @@ static bool take_format(struct reading *reading, const char *format,
             const char *century =
                 reading->has_short_year ? qres_moment_find(format, "C") : NULL;
 
+            reading->ends_day |= strstr(format, "%L") != NULL;
             return century == NULL || take_numbered(reading, century) != NULL;
         }
         if (*format == ' ') {
@@ -545,7 +552,7 @@ static bool take_format(struct reading *reading, const char *format,
 static bool find_day(const struct reading *reading, int64_t *days) {
     *days = 0;
     if (reading->year == 0 && reading->month == 0 && reading->day == 0) {
-        return true;
+        return !reading->has_date;
     }
     if (reading->day_of_year != 0 && reading->year != 0) {
         *days =
@@ -603,6 +610,7 @@ static bool find_moment(struct reading *reading, struct qres_moment *moment) {
     if (reading->counted_ns != 0 && !add_counts(reading, &seconds)) {
         return false;
     }
+    days += reading->ends_day && seconds == 0 && reading->fraction_ns == 0;
     seconds += days * DAY_SECONDS;
     reading->clock_s = seconds;
     moment->clock_ns = seconds > INT64_MAX / SECOND_NS - 2 * DAY_SECONDS

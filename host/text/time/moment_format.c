@@ -19,7 +19,7 @@ static const char *expand(char letter) {
         {"b", "%b"},       {"j", "%j"},       {"H", "%H"},    {"M", "%M"},
         {"S", "%S"},       {"I", "%I"},       {"p", "%p"},    {"a", "%a"},
         {"A", "%a"},       {"f", "%f"},       {"z", "%z"},    {"s", "%s"},
-        {"K", "%K"},       {"P", "%P"},       {"E", "%E"}};
+        {"K", "%K"},       {"P", "%P"},       {"E", "%E"},    {"L", "%L"}};
 
     for (size_t i = 0; i < sizeof longer / sizeof longer[0]; i++) {
         if (longer[i][0][0] == letter) {

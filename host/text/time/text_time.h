@@ -47,6 +47,7 @@ struct qres_moment {
  *   %K %P                  8.15 or 8h15; AM or PM after %H
  *   %E                     the end of an interval, which is ignored
  *   %1940C                 the first year that %y can denote
+ *   %L                     00:00 is the last time of its date, like 24:00
  *
  * False if it is none, too long, or says neither day nor time.
  */
@@ -125,7 +126,7 @@ const char *qres_moment_find(const char *format, const char *letters);
 #define QRES_MOMENT_ANY_DATE "%*"
 /* Whether it has an extended directive (spec/table.md 7.1). */
 static inline bool qres_moment_is_extended(const char *format) {
-    return qres_moment_find(format, "onKPEC*") != NULL;
+    return qres_moment_find(format, "onKPECL*") != NULL;
 }
 
 /* ==== Date order (date_order.c) =========================================== */
@@ -145,6 +146,11 @@ extern const uint8_t qres_date_orders[QRES_DATE_ORDER_COUNT];
 /* "dmy", "mdy" or "ymd"; and the reverse, QRES_ORDER_NONE for other names. */
 const char *qres_date_order_name(uint8_t order);
 uint8_t qres_date_order_of_name(const char *name);
+
+/* Two digits denote 1950 to 2049, unless a format has %YYYYC. */
+static inline int qres_date_full_year(int year) {
+    return year + (year < 50 ? 2000 : 1900);
+}
 
 struct qres_short_date {
     uint16_t fields[3];
