@@ -118,7 +118,6 @@ static bool was_said(const char *text) {
 void say_unconverted(void *context, const struct qres_error *notice) {
     (void)context;
     if ((strstr(notice->text, FILES_PARTIAL) != NULL ||
-         strstr(notice->text, TIME_GUESS_WARNING) != NULL ||
          strstr(notice->text, UNCONVERTED_OPTION) != NULL) &&
         !was_said(notice->text)) {
         say("%s", notice->text);

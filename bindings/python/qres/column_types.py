@@ -108,7 +108,8 @@ def read_timestamps(file: "File") -> np.ndarray:
                          "the argument time")
     place = details[0].times[0]
     name = file.fields[place].name
-    if details[0].time_count > 1 or file.fields[place].dtype.kind not in "mM":
+    if (details[0].time_count > 1 or file.fields[place].dtype.kind not in "mM"
+            or file.is_typed and b"%L" in ffi.string(details[0].time_format)):
         if file.is_typed:
             return combine_typed(file, list(details[0].times[0:details[0].time_count]))
         types = [file.options.get("column_types"),

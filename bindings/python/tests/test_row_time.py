@@ -393,12 +393,43 @@ def test_a_zero_date_is_null(tmp_path):
     for layout, zero in (("%F %T", "0000-00-00 00:00:00"), ("%d.%m.%y %R", "00.00.00"),
                          ("%d.%m.%Y %R", "00.00.0000 00:00")):
         cells = QUARTERS.strftime(layout).delete(77).insert(77, zero)
-        paths = stored(pd.DataFrame({"date": cells, "v": 1}), tmp_path / zero[:6])
+        paths = stored(pd.DataFrame({"date": cells, "v": 1}), tmp_path / f"{len(zero)}")
         assert qres.open(paths[0]).to_pandas()["date"].isna().sum() == 1
         for path in paths:
             assert len(qres.open(path).read(stop="2024-01-01")) == 0, path
             assert len(qres.open(path).read(stop="2024-10-27")) == 95, path
             assert deleted(path, stop="2024-01-01") == 0, path
+
+
+def test_an_invalid_time_makes_its_column_text(tmp_path):
+    long = pd.date_range("2025-06-01", periods=9000, freq="min")  # has a schema record
+    for number, (cells, stray) in enumerate((
+        (TIMES.strftime("%F %R"), "2025-06-31 10:00"),
+        (long.strftime("%F %R"), "2025-06-31 10:00"),
+        (long.strftime("%d/%m/%Y %R"), "06/14/2025 10:00"),
+        (TIMES.strftime("%T"), "10:61:00"),
+    )):
+        for cell in (stray, "ERR"):
+            frame = pd.DataFrame({"time": cells.insert(len(cells) - 9, cell), "v": 1})
+            path = tmp_path / f"{number} {cell[0]}.csv"
+            frame.to_csv(path, index=False)
+            command("compress", "--level", "fast", path)
+            for source in (path, path.with_suffix(".qres")):
+                column = qres.open(source).to_pandas()["time"]
+                if cell == stray:
+                    assert column.tolist() == frame["time"].tolist(), source
+                else:
+                    assert column.isna().sum() == 1, source
+                    assert selected(source, stop="2026-01-01") == len(cells)
+
+
+def test_unix_times_under_another_name_stay_numbers(tmp_path):
+    frame_of(reception=SECONDS).to_csv(tmp_path / "a.csv", index=False)
+    check(tmp_path / "a.csv")
+    assert qres.open(tmp_path / "a.csv")["reception"].tolist() == SECONDS.tolist()
+    frame_of(timeK=SECONDS - 946684800).to_csv(tmp_path / "b.csv", index=False)
+    assert "timestamp column" in refusal(selected, tmp_path / "b.csv",
+                                         stop="2026-01-01")
 
 
 def test_midnight_that_ends_its_date(tmp_path):

@@ -11,6 +11,7 @@
 #include "base_collections.h"
 #include "fault.h"
 #include "native_only.h"
+#include "number_text.h"
 #include "table_layout.h"
 #include "text_csv.h"
 #include "text_shape.h"
@@ -52,18 +53,6 @@ struct qres_cell time_cell_trim(struct qres_cell cell) {
                : qres_cell_trim(cell, " \t\"", " \t\"");
 }
 
-/* 0000-00-00, 00.00.00 or 00000000, with any time of day. */
-static bool is_zero_date(const char *format, struct qres_cell cell) {
-    size_t zeros = 0;
-    size_t at = 0;
-
-    while (is_byte_in(qres_cell_byte(cell, at), "0-/.")) {
-        zeros += cell.text[at++] == '0';
-    }
-    return zeros >= 6 && !is_ascii_digit(qres_cell_byte(cell, at)) &&
-           (qres_moment_parts(format) & QRES_MOMENT_DAY) != 0;
-}
-
 enum time_state time_cells_read(const char *format,
                                 const struct qres_cell *cells, uint32_t count,
                                 bool is_strict, struct qres_moment *moment,
@@ -74,7 +63,7 @@ enum time_state time_cells_read(const char *format,
     for (uint32_t i = 0; i < count; i++) {
         struct qres_cell cell = cells[i];
 
-        if (cell.size > TIME_CELL_MAX) {
+        if (cell.size > TIME_CELL_MAX) { /* its text may not be at hand */
             return TIME_OTHER;
         }
         if (qres_survey_is_absent(cell)) {
@@ -92,7 +81,8 @@ enum time_state time_cells_read(const char *format,
     if (qres_moment_read(format, whole, moment)) {
         return TIME_KNOWN;
     }
-    if (is_zero_date(format, whole)) {
+    if (qres_date_is_zero(whole) &&
+        (qres_moment_parts(format) & QRES_MOMENT_DAY) != 0) {
         return TIME_MISSING;
     }
     if (qres_moment_read_iso(whole, moment) ||
@@ -100,7 +90,7 @@ enum time_state time_cells_read(const char *format,
         ++*fallback_count;
         return TIME_KNOWN;
     }
-    return TIME_OTHER;
+    return qres_cell_has_digit(whole) ? TIME_OTHER : TIME_WORD;
 }
 
 static void keep_piece(struct time_rows *rows, uint32_t column,

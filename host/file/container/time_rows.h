@@ -37,6 +37,7 @@ enum time_state {
     TIME_KNOWN,
     TIME_MISSING, /* an empty cell, NA, a zero date ... */
     TIME_OTHER,   /* a text that is no such time */
+    TIME_WORD,    /* the same without a digit, which is null */
     TIME_ODD,     /* a row without the table's columns */
     TIME_BLANK    /* a line with nothing in it */
 };

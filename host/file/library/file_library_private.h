@@ -189,12 +189,6 @@ int appender_settle(struct qres_appender *appender, uint64_t row_count,
 int appender_fold(struct qres_appender *appender, bool all,
                   struct fault *fault);
 
-/* ==== Files dates (files_dates.c) ========================================= */
-
-/* Only the notice of Unix times in a column that is not named like a time. */
-void files_dates_notify_guess(const struct qres_file *file,
-                              const struct printer *printer);
-
 /* ==== Files rows (files_rows.c) =========================================== */
 
 /* files_scan.c. rows->scan stays NULL if the selection gains nothing by it. */
@@ -229,6 +223,9 @@ struct time_span;
  * date. `span` is NULL if the column has no time format.
  */
 void files_types_find_clock(struct qres_file *file, uint32_t index,
+                            const struct time_span *span);
+/* Whether cells would become null although no option asks for that type. */
+bool files_types_lose_times(const struct qres_file *file, uint32_t index,
                             const struct time_span *span);
 /* Whether the cells of a timestamp field have no date. */
 bool files_types_lacks_date(const struct qres_file *file, uint32_t index);

@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "column_role.h"
 #include "files_dates.h"
 #include "native_only.h"
 #include "open_file.h"
@@ -176,34 +175,6 @@ static void notify_column(const struct qres_file *file,
     files_notice(file, text);
 }
 
-void files_dates_notify_guess(const struct qres_file *file,
-                              const struct printer *printer) {
-    const struct printer *known = &file->printer;
-    uint32_t index = known->times.key.columns[0];
-    const struct qres_meaning *meaning =
-        file_meanings_of(&known->meanings, index);
-    const struct qres_column *column;
-    char name[COLUMN_NAME_SIZE];
-    char text[TIME_WARNING_SIZE];
-
-    if (known->source.kind != SOURCE_CSV || known->times.key.count != 1 ||
-        known->times.is_given || meaning == NULL || !meaning->epoch ||
-        meaning->is_declared || printer->positions[index] == UINT32_MAX) {
-        return;
-    }
-    column = &known->reader.schema.columns[index];
-    if (column->name_size != 0 &&
-        qres_column_role((struct qres_cell){column->name, column->name_size},
-                         false) != QRES_ROLE_TIME) {
-        (void)snprintf(
-            text, sizeof text,
-            "column \"%.60s\" " TIME_GUESS_WARNING
-            "; name it in the time option to confirm this, or read it as text",
-            column_name(&known->reader.schema, index, name));
-        files_notice(file, text);
-    }
-}
-
 void files_dates_notify(const struct qres_file *file,
                         const struct printer *printer) {
     const struct printer *known = &file->printer;
@@ -213,5 +184,4 @@ void files_dates_notify(const struct qres_file *file,
         notify_column(file, printer, &known->times.key, &known->times.other);
     }
     notify_column(file, printer, &known->ambiguous[0], &known->ambiguous[1]);
-    files_dates_notify_guess(file, printer);
 }

@@ -385,10 +385,12 @@ static int find_text_times(struct walk *walk, const struct qres_file *file,
     }
     if (result == QRES_OK && times->key.count != 0) {
         result = time_span_find(span, &times->key, &groups, fault);
+        walk->own->stored.items[times->key.columns[0]].has_no_format =
+            span->invalid != 0 && times->key.count == 1 && !times->is_given;
     }
     if (result == QRES_OK) {
-        time_numbers_settle(times, &groups.table.dialect, &walk->meanings,
-                            NULL);
+        time_numbers_settle(times, &groups.reader.schema, &groups.table.dialect,
+                            &walk->meanings, NULL);
     }
     if (result == QRES_OK && groups.index.places.count != 0) {
         result = check_time_columns(walk, &groups, fault);

@@ -204,7 +204,6 @@ static int write_batches(struct export *export,
     result = format_write_table(&writer, pass_batches, export);
     if (result == QRES_OK) {
         files_say_cells(export->file, &rows->unconverted, "written as null");
-        files_dates_notify_guess(export->file, &rows->printer);
     }
     *counts = rows->counts;
     format_close(&writer);

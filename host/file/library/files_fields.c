@@ -164,8 +164,9 @@ static void find_kinds(struct qres_file *file, const char *letters) {
     if (letters != NULL) {
         choose_time_key(printer, letters);
     }
-    time_numbers_settle(&printer->times, &printer->table.dialect,
-                        &printer->meanings, printer->time_formats);
+    time_numbers_settle(&printer->times, &printer->reader.schema,
+                        &printer->table.dialect, &printer->meanings,
+                        printer->time_formats);
     for (uint32_t i = 0; i < printer->column_count; i++) {
         uint64_t kind = kind_of(printer, i);
 
@@ -248,6 +249,9 @@ static int look_at_times(struct qres_file *file, struct table_groups *groups,
         result = time_span_find(&span, &key, groups, fault);
         if (result == QRES_OK && NATIVE_ONLY(files_types_lacks_date(file, i))) {
             files_types_find_clock(file, i, &span);
+        } else if (result == QRES_OK &&
+                   files_types_lose_times(file, i, &span)) {
+            file->fields[i].kind = QRES_TEXT;
         } else if (result == QRES_OK) {
             result = keep_time_type(file, i, span.far != 0 && key.count == 1,
                                     time_span_zone(&span));
@@ -352,6 +356,7 @@ static int look_at_record(struct qres_file *file) {
 static bool lacks_spans(const struct printer *printer) {
     for (uint32_t i = 0; i < printer->column_count; i++) {
         if (selection_is_combined(printer, i) ||
+            printer->record.columns[i].span.invalid != 0 ||
             (!printer->record.has_counts &&
              qres_moment_parts(printer->time_formats[i]) ==
                  QRES_MOMENT_CLOCK)) {

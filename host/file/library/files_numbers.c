@@ -124,7 +124,21 @@ static int add_unconverted(struct qres_rows *rows, uint32_t index,
                            struct qres_cell cell) {
     bool is_time = is_time_field(rows, index);
 
+    if (is_time &&
+        (qres_date_is_zero(qres_number_text_bare(cell)) ||
+         (!qres_cell_has_digit(cell) && !rows->meanings[index]->is_declared))) {
+        return QRES_OK;
+    }
     rows->counts.text_cells++;
+    /* Earlier releases did not record that a column has such cells. */
+    if (is_time && rows->as == QRES_AS_IS && rows->file->options.partial == 0 &&
+        !rows->meanings[index]->is_declared && !rows->printer.times.is_given) {
+        return fault_set(&rows->fault, QRES_E_DATA,
+                         "\"%.*s\" in column \"%.40s\" is not a valid time; "
+                         "choose text or time with --column-types",
+                         (int)(cell.size < 40 ? cell.size : 40),
+                         (const char *)cell.text, rows->fields[index].name);
+    }
     return is_time || rows->as == QRES_AS_F64
                ? unconverted_add(&rows->unconverted, &rows->printer, index,
                                  cell, is_time)

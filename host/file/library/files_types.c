@@ -4,6 +4,7 @@
  * Module: file/library.
  */
 #include "file_library_private.h"
+#include "files_row_time.h"
 #include "files_rows.h"
 #include "open_file.h"
 
@@ -33,6 +34,16 @@ bool files_types_lacks_date(const struct qres_file *file, uint32_t index) {
                                    shape->layout.order == QRES_ORDER_NONE;
 }
 
+bool files_types_lose_times(const struct qres_file *file, uint32_t index,
+                            const struct time_span *span) {
+    const struct printer *printer = &file->printer;
+
+    return (span == NULL || span->invalid != 0) &&
+           !printer->meanings.known.of[index].is_declared &&
+           !(time_key_has(&printer->times.key, index) &&
+             files_has_chosen_format(file));
+}
+
 void files_types_find_clock(struct qres_file *file, uint32_t index,
                             const struct time_span *span) {
     static const struct time_span unknown;
@@ -41,10 +52,14 @@ void files_types_find_clock(struct qres_file *file, uint32_t index,
     bool is_duration =
         span == NULL || span->last.clock_ns >= CLOCK_DAY_NS ||
         (is_stored_time && strpbrk(shape->written, "ED") != NULL);
+    /* 36:30:00 fits no format, but is a duration. */
+    bool has_strays = qres_meaning_counts_non_times(
+                          &file->printer.meanings.known.counts[index]) != 0 &&
+                      files_types_lose_times(file, index, span);
 
     span = span != NULL ? span : &unknown;
-    if (span->first.offset_s != 0 || span->last.offset_s != 0) {
-        /* The type of a time of day cannot hold the offset. */
+    /* The type of a time of day cannot hold an offset either. */
+    if (has_strays || span->first.offset_s != 0 || span->last.offset_s != 0) {
         file->fields[index].kind = QRES_TEXT;
         return;
     }

@@ -214,6 +214,11 @@ static void transfer_state(struct record_stream *stream,
         transfer_count(stream, &column->span.far);
         transfer_moment(stream, &column->span.first);
         transfer_moment(stream, &column->span.last);
+        if (stream->revision > 3) {
+            transfer_count(stream, &column->span.invalid);
+        } else { /* an estimate, which a reader checks against the cells */
+            column->span.invalid = qres_meaning_counts_non_times(counts);
+        }
     }
 }
 

@@ -6,6 +6,7 @@
  * Rows are chosen by their texts: what the coder took for a number, an
  * escape or a missing cell makes no difference.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,28 +20,27 @@
 
 /* ---- --from and --to ---------------------------------------------------- */
 
-/* The format without its seconds: people leave them out. */
-static void drop_seconds(const char *format,
-                         char out[QRES_MOMENT_FORMAT_SIZE]) {
-    const char *seconds = strstr(format, ":%S");
-    size_t before = seconds != NULL ? (size_t)(seconds - format) : 0;
+/* The format without the first occurrence of a part. */
+static void drop_part(const char *format, const char *part,
+                      char out[QRES_MOMENT_FORMAT_SIZE]) {
+    const char *found = strstr(format, part);
+    size_t before = found != NULL ? (size_t)(found - format) : strlen(format);
 
-    memset(out, 0, QRES_MOMENT_FORMAT_SIZE);
-    memcpy(out, format, before);
-    if (seconds != NULL) {
-        memcpy(out + before, seconds + 3, strlen(seconds + 3));
-    }
+    (void)snprintf(out, QRES_MOMENT_FORMAT_SIZE, "%.*s%s", (int)before, format,
+                   found != NULL ? found + strlen(part) : "");
 }
 
 /* As the column spells its times, or as ISO 8601. */
 static bool read_bound(const char *format, const char *text,
                        struct qres_moment *moment) {
     struct qres_cell cell = {(const uint8_t *)text, strlen(text)};
+    char full[QRES_MOMENT_FORMAT_SIZE];
     char minutes[QRES_MOMENT_FORMAT_SIZE];
 
-    drop_seconds(format, minutes);
-    return qres_moment_read(format, cell, moment) ||
-           (minutes[0] != '\0' && qres_moment_read(minutes, cell, moment)) ||
+    drop_part(format, "%L", full);   /* a bound at 00:00 begins its date */
+    drop_part(full, ":%S", minutes); /* people leave them out */
+    return qres_moment_read(full, cell, moment) ||
+           qres_moment_read(minutes, cell, moment) ||
            qres_moment_read_iso(cell, moment) ||
            (qres_moment_parts(format) == QRES_MOMENT_CLOCK &&
             (qres_moment_read("%H:%M:%S", cell, moment) ||
@@ -382,7 +382,7 @@ static int omit_timeless_row(struct printer *printer, uint32_t row,
                              uint8_t state) {
     struct qres_counts *counts = printer->counts;
 
-    counts->timeless_rows += state == TIME_MISSING;
+    counts->timeless_rows += state == TIME_MISSING || state == TIME_WORD;
     counts->unread_rows += state == TIME_OTHER;
     counts->odd_rows += state == TIME_ODD;
     if (state == TIME_ODD && printer->job->refuse != NULL) {

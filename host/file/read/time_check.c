@@ -250,7 +250,8 @@ void time_reading_run(struct time_reading *reading,
 
         read_sampled_row(cells, &key, row, &pair[1 - i % 2], next);
         time = next->clock_ns;
-        reading->invalid += next->state == TIME_OTHER;
+        reading->invalid +=
+            next->state == TIME_OTHER || next->state == TIME_WORD;
         if (next->state != TIME_KNOWN) {
             continue;
         }
@@ -368,7 +369,7 @@ static unsigned add_guessed_column(const struct time_cells *cells,
     struct qres_cell cell =
         time_cell_at(cells, cells->row_count / 2, column, room);
 
-    if (qres_cell_trim(cell, "0-/.: T", "").size == 0) { /* null */
+    if (qres_date_is_zero(cell) || cell.size == 0) {
         cell = time_cell_at(cells, 0, column, room);
     }
     if (cell.size < 5 || qres_moment_guess(cell, format, 1) == 0) {

@@ -185,11 +185,12 @@ bool time_columns_need_format(const struct qres_meaning *meaning,
 void time_columns_follow(struct time_columns *times, uint8_t order);
 
 /*
- * Once the time key is known, turns the other columns that only look like
+ * Once the time key is known, turns the columns that only look like
  * timestamps into numbers, and clears their entry in `formats` [columns]
  * unless that is NULL.
  */
 void time_numbers_settle(const struct time_columns *times,
+                         const struct qres_schema *names,
                          const struct qres_dialect *dialect,
                          struct file_meanings *meanings,
                          char (*formats)[QRES_MOMENT_FORMAT_SIZE]);
@@ -243,8 +244,7 @@ bool time_span_is_ordered(const struct qres_shape *shape, const char *format);
  * format: "--time-format" or "time_format".
  */
 
-#define TIME_GUESS_WARNING "is read as Unix time, but may be a counter"
-#define TIME_WARNING_SIZE  400
+#define TIME_WARNING_SIZE 400
 
 /* For the column `name`, which is parsed as `format` but also fits `other`. */
 void time_warning_ambiguous(const char *name, const char *format,

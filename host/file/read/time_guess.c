@@ -88,7 +88,8 @@ static int look_at_cell(void *context, uint32_t row, uint32_t column,
     guess = &finder->guesses[column];
     if (guess->tries >= TIME_TRIES ||
         (guess->count != 0 && row >= TIME_TRIES / 2 && row % step != 0) ||
-        qres_survey_is_absent(time_cell_trim(cell))) {
+        qres_survey_is_absent(time_cell_trim(cell)) ||
+        (cell.size > 8 && qres_date_is_zero(time_cell_trim(cell)))) {
         return QRES_OK;
     }
     note_clock_number(guess, cell);
@@ -882,13 +883,18 @@ int time_columns_to_store(struct time_key *key, struct table_groups *groups,
 }
 
 void time_numbers_settle(const struct time_columns *times,
+                         const struct qres_schema *names,
                          const struct qres_dialect *dialect,
                          struct file_meanings *meanings,
                          char (*formats)[QRES_MOMENT_FORMAT_SIZE]) {
     for (uint32_t i = 0; i < meanings->count; i++) {
         struct qres_meaning *meaning = &meanings->known.of[i];
+        /* Below the name of anything else, even the key may be a counter. */
+        bool is_sure = times->is_given || !meaning->epoch ||
+                       names->columns[i].name_size == 0;
 
-        if (time_key_has(&times->key, i) || NATIVE_ONLY(meaning->is_declared)) {
+        if ((time_key_has(&times->key, i) && is_sure) ||
+            NATIVE_ONLY(meaning->is_declared)) {
             continue;
         }
         if (meaning->epoch &&

@@ -154,7 +154,8 @@ static void sum_up(struct time_trial *restrict trial,
     for (uint32_t i = 0; i < count; i++) {
         int64_t time;
 
-        trial->other += rows->states[i] == TIME_OTHER;
+        trial->other +=
+            rows->states[i] == TIME_OTHER || rows->states[i] == TIME_WORD;
         if (rows->states[i] != TIME_KNOWN) {
             continue;
         }

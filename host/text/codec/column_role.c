@@ -11,8 +11,12 @@
 
 static const char certain_times[] =
     "stamp|stempel| epoch| unix|posix | created on | updated on |";
-/* "run_time" and "cpu.time" are durations, which grow like any counter. */
+/*
+ * "run_time" and "cpu.time" are durations, which grow like any counter.
+ * So are Sea-Bird's "timeK" and "timeQ", which count from the year 2000.
+ */
 static const char durations[] =
+    " time k | time q |"
     " up | run | running | on | elapsed | total | sum | cpu | idle | busy "
     "| operating | duration | count| boot |uptime|runtime|lifetime| ontime"
     "|downtime|cputime|airtime|laufzeit|betriebs|dauer|";

@@ -13,6 +13,7 @@
 #include "native_only.h"
 #include "number_format.h"
 #include "number_text.h"
+#include "text_time.h"
 
 #define DAY_NS   INT64_C(86400000000000)
 #define WORD_MAX 16
@@ -93,7 +94,10 @@ bool qres_meaning_is_null(const struct qres_meaning *meaning,
     struct qres_cell bare = is_text ? cell : qres_number_text_bare(cell);
     char text[WORD_MAX];
 
-    if (!is_text && is_spreadsheet_error(bare)) {
+    /* 00.00.00 may be a time of day, and 00000000 a number. */
+    if (!is_text &&
+        (is_spreadsheet_error(bare) ||
+         (bare.size > 8 && bare.text[0] == '0' && qres_date_is_zero(bare)))) {
         return true;
     }
     /* No other marker ends in a digit. */

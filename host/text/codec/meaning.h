@@ -201,6 +201,9 @@ void qres_meaning_counts_decide(const struct qres_meaning_counts *counts,
 /* Whether numbers of this meaning have other cells with digits among them. */
 bool qres_meaning_counts_have_strays(const struct qres_meaning_counts *counts,
                                      const struct qres_meaning *meaning);
+/* The cells of a column of times that have a digit, but look like no time. */
+uint64_t
+qres_meaning_counts_non_times(const struct qres_meaning_counts *counts);
 /*
  * The last step of a decision, which also applies to a stored one: makes the
  * column text if a value would become null or an identifier lose its zeros,

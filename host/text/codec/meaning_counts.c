@@ -362,6 +362,14 @@ bool qres_meaning_counts_have_strays(const struct qres_meaning_counts *counts,
             count[comma ? COUNT_POINT_3 : COUNT_COMMA_3] != 0);
 }
 
+uint64_t
+qres_meaning_counts_non_times(const struct qres_meaning_counts *counts) {
+    const uint64_t *count = counts->count;
+
+    return count[COUNT_OTHER] +
+           (count[COUNT_TIME] != 0 ? count[COUNT_NUMBER] : 0);
+}
+
 /*
  * Whether leading zeros belong to the values. Unless the name tells, 045 is a
  * reading and 01234 an identifier. 0930 is a reading below an ordinary name,

@@ -56,14 +56,6 @@ static bool is_channel_entry(struct qres_cell line) {
            is_ascii_digit(qres_cell_byte(number, 0));
 }
 
-/* Sea-Bird's seconds since 2000 are in the range of Unix times. */
-static bool lists_other_epoch(struct qres_cell line) {
-    size_t at = 0;
-
-    return line.size != 0 &&
-           is_word_in(" timek timeq ", qres_name_list_next(line, &at));
-}
-
 const char *qres_header_doubt(const struct qres_dialect *dialect,
                               uint32_t *number) {
     struct qres_cell head = qres_buffer_view(&dialect->head);
@@ -76,11 +68,6 @@ const char *qres_header_doubt(const struct qres_dialect *dialect,
         struct qres_cell line = qres_text_next_line(head, &at);
 
         ++*number;
-        if (has_list && lists_other_epoch(line)) {
-            return "names a column of seconds since 2000, which as Unix times "
-                   "are 30 years early; choose another column with --time, or "
-                   "add 946684800 to its values";
-        }
         if (dialect->header && at > dialect->header_from &&
             underlines_more_columns(dialect, line)) {
             return "underlines more columns than were found, so the names may "

@@ -100,6 +100,18 @@ bool qres_date_find(struct qres_cell *text, struct qres_short_date *date) {
     return false;
 }
 
+bool qres_date_is_zero(struct qres_cell cell) {
+    size_t marks = 0;
+    size_t at = 0;
+
+    while (is_byte_in(qres_cell_byte(cell, at), "0-/.")) {
+        marks += cell.text[at++] != '0';
+    }
+    return (marks == 2 ? at >= 8 : marks == 0 && at == 8) &&
+           cell.text[0] == '0' &&
+           (at == cell.size || is_byte_in(cell.text[at], " T"));
+}
+
 bool qres_date_days(const struct qres_short_date *date, uint8_t order,
                     int64_t *days) {
     int year = date->fields[order == QRES_ORDER_YMD ? 0 : 2];

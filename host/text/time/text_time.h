@@ -162,6 +162,8 @@ struct qres_short_date {
 bool qres_date_scan(struct qres_cell cell, struct qres_short_date *date);
 /* Finds the first such date in any text, and advances *text beyond it. */
 bool qres_date_find(struct qres_cell *text, struct qres_short_date *date);
+/* Whether a cell is 0000-00-00, 00/00/00 or 00000000, with any time of day. */
+bool qres_date_is_zero(struct qres_cell cell);
 /* Days since 1970; false if the date does not exist in this order. */
 bool qres_date_days(const struct qres_short_date *date, uint8_t order,
                     int64_t *days);
