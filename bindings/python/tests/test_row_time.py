@@ -402,7 +402,7 @@ def test_a_zero_date_is_null(tmp_path):
 
 
 def test_an_invalid_time_makes_its_column_text(tmp_path):
-    long = pd.date_range("2025-06-01", periods=9000, freq="min")  # has a schema record
+    long = pd.date_range("2025-06-13", periods=9000, freq="min")  # has a schema record
     for number, (cells, stray) in enumerate((
         (TIMES.strftime("%F %R"), "2025-06-31 10:00"),
         (long.strftime("%F %R"), "2025-06-31 10:00"),

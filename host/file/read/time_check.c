@@ -264,7 +264,7 @@ void time_reading_run(struct time_reading *reading,
     reading->is_shared = shares_times(reading, cells);
 }
 
-/* The time of a row, counted from the last one if `is_reversed`; or INT64_MIN. */
+/* The time of a row, counted from the end if `is_reversed`; or INT64_MIN. */
 static int64_t read_row_clock(const struct time_cells *cells,
                               const struct time_key *key, bool is_reversed,
                               uint32_t row) {
