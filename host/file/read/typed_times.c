@@ -64,13 +64,12 @@ int typed_times_choose(struct typed_times *times,
         key->columns[0] = first.columns[0];
         key->count = first.count;
     }
-    times->is_timestamp =
-        key->count == 1 && batch_is_time(schema->fields[key->columns[0]].kind);
+    /* With %L, the time of a row is not always its value. */
+    times->is_timestamp = key->count == 1 &&
+                          batch_is_time(schema->fields[key->columns[0]].kind) &&
+                          strstr(key->format, "%L") == NULL;
     if (times->is_timestamp) {
-        bool ends_days = qres_moment_find(key->format, "L") != NULL;
-
         memcpy(key->format, iso, sizeof iso);
-        strcpy(key->format + strlen(iso), ends_days ? "%L" : "");
     }
     return QRES_OK;
 }
@@ -212,8 +211,8 @@ bool typed_times_range(const struct typed_times *times,
     struct batch_type type = batch_schema_type(&table->schema, column);
 
     if (!times->is_timestamp || !place->has_range || place->missing != 0 ||
-        strstr(times->key.format, "%L") != NULL || place->low == INT64_MIN ||
-        place->low > place->high || place->high > INT64_MAX - storage->phase) {
+        place->low == INT64_MIN || place->low > place->high ||
+        place->high > INT64_MAX - storage->phase) {
         return false;
     }
     type.kind = storage->type.kind;
