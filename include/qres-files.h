@@ -274,10 +274,10 @@ int qres_file_read(const struct qres_file *file,
  * owns the batch, which is valid until the next call or qres_rows_close.
  *
  * Returns 0, or QRES_E_LIMIT if a batch exceeds `memory_max`. Unless `partial`
- * is set, QRES_E_DATA also reports a malformed row, or an invalid timestamp in a
- * read with a time range. The row groups before a fault precede its error, unless
- * `batch_rows` is UINT64_MAX. After QRES_E_CANCEL, the next call resumes; other
- * errors are permanent.
+ * is set, QRES_E_DATA also reports a malformed row, or an invalid timestamp in
+ * a read with a time range. The row groups before a fault precede its error,
+ * unless `batch_rows` is UINT64_MAX. After QRES_E_CANCEL, the next call
+ * resumes; other errors are permanent.
  */
 int qres_rows_next(struct qres_rows *rows, const struct qres_batch **batch,
                    struct qres_error *error);
@@ -313,7 +313,8 @@ enum qres_form {
  *   context    in  passed to `write`
  *
  * Omitted columns, and rows that `partial` skips, are reported through `notice`
- * and the selection's `counts`. `write` may have received partial output before an error.
+ * and the selection's `counts`. `write` may have received partial output
+ * before an error.
  *
  * Returns 0, an error of qres_file_read, QRES_E_CANCEL if `write` returns
  * non-zero, or QRES_E_ARG if rows or columns are selected with QRES_ORIGINAL.

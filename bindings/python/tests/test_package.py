@@ -58,8 +58,8 @@ def test_frozen_files(_):
             continue  # cut or empty on purpose, or needs a prior
         with warnings.catch_warnings():
             warnings.simplefilter("ignore", qres.Notice)
-            table = qres.open(path)
-            assert table.names and len(table.to_pandas()) <= len(table), path
+            table = qres.open(path, partial="ragged" in path.name)
+            assert table.names and len(table.to_pandas()) == len(table), path
         count += 1
     assert count > 60, f"only {count} files"
 

@@ -43,7 +43,8 @@ double *module_numbers(const struct module_table *table, uint32_t column);
 
 /* `bytes` are taken over, whatever the outcome; NULL: module_error. A text
  * table is compressed first, and damage is reported when rows are read. With
- * `is_strict`, only a .qres file opens, which must be intact unless `is_partial`. */
+ * `is_strict`, only a .qres file opens, which must be intact unless
+ * `is_partial`. */
 struct module_table *module_open(const char *name, uint8_t *bytes, size_t size,
                                  bool is_strict, bool is_partial);
 void module_close(struct module_table *table);
