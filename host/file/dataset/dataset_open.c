@@ -287,7 +287,8 @@ static int summarize_file(const struct qres_dataset *dataset,
     struct qres_rows *rows;
     int result = files_directory(file->open, &directory, fault);
 
-    if (result != QRES_OK || directory->groups.count == 0) {
+    if (result != QRES_OK || directory->groups.count == 0 ||
+        file->open->printer.spelled.how.is_incomplete) {
         return result;
     }
     result = files_rows_open(file->open, NULL, false, &rows, fault);
@@ -312,7 +313,11 @@ static int list_file_groups(struct dataset_loader *loader, size_t number) {
     const struct qres_info *info = &file->open->info;
     const struct group_index *index = &file->open->printer.index;
 
-    RETURN_IF_ERROR(files_check_end(file->open, loader->fault));
+    /* JSON settings are skipped later; if they are not, a scan refuses them. */
+    if (!file->open->printer.spelled.how.is_incomplete ||
+        !file->may_be_side_file || file->open->printer.times.key.count != 0) {
+        RETURN_IF_ERROR(files_check_end(file->open, loader->fault));
+    }
     if (info->field_count == 0 && index->places.count != 0) {
         return fault_set(loader->fault, QRES_E_ARG,
                          "the file is not a table; remove it from the list");

@@ -231,7 +231,8 @@ bool files_rows_are_well_formed(const struct qres_rows *rows,
 
     return rows->printer.source.kind != SOURCE_CSV
                ? place != NULL
-               : files_group_is_well_formed(group);
+               : files_group_is_well_formed(group) &&
+                     !rows->printer.spelled.how.is_incomplete;
 }
 
 int files_rows_statistics(struct qres_rows *rows, uint32_t index,
