@@ -34,7 +34,6 @@ from .errors import (
     QresError,
     UsageError,
     file_errors,
-    notify,
 )
 from .export_schema import family_of, with_common_schema, with_strings
 from .listing import IS_WINDOWS, PathLike, is_absent, scratch_directory

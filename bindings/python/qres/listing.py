@@ -7,7 +7,7 @@ import re
 import shutil
 import tempfile
 from collections.abc import Iterable, Iterator
-from typing import Any, Union
+from typing import Union
 
 from ._native import ffi, lib
 from .calls import Calls

@@ -6,9 +6,7 @@ Usage: test_convert_archives.py TREE QRES. Prints TAP.
 
 import bz2
 import contextlib
-import gzip
 import io
-import json
 import lzma
 import os
 import pickle
