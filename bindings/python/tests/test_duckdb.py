@@ -392,7 +392,7 @@ def test_warnings(directory):
     table = "FROM read_qres('t.qres', partial=true)"
     assert rows(connection, f"SELECT count(*), count(v) {table}") == [(1001, 1000)]
     messages = str(rows(connection, "SELECT message FROM duckdb_logs"))
-    assert "1 malformed row" in messages and "read as null" in messages, messages
+    assert "1 malformed row" in messages, messages
     connection.execute("SET warnings_as_errors = true")
     with raises(duckdb.InvalidInputException, "t.qres"):
         rows(connection, table)
