@@ -56,16 +56,9 @@ void say_rounded(const char *name, const struct pack_counts *counts) {
     }
 }
 
-void say_dates(const char *path, const struct qres_prior *prior,
-               const struct pack_counts *counts) {
-    char text[TIME_WARNING_SIZE];
-
+void say_dates(const char *path, const struct pack_counts *counts) {
     if (counts->time_warning[0] != '\0') {
         say("%s: warning: %s", path, counts->time_warning);
-    }
-    if (counts->has_short_dates &&
-        time_warning_of_file(path, prior, "--time-format", text)) {
-        say("%s: %s", path, text);
     }
 }
 
@@ -88,10 +81,6 @@ void say_left_out(const struct qres_counts *counts, const char *path) {
             "the same type were merged into fields named by column range, such "
             "as '1:9'",
             path);
-    }
-    if (counts->doubtful_times) {
-        say_ambiguous(path, counts->time_name, counts->time_format,
-                      counts->other_format);
     }
     if (counts->gap_columns != 0) {
         say("%s: nulls in %u integer column%s are written as %" PRId64, path,

@@ -319,6 +319,29 @@ static int mirror_directory(const struct work_item *item, size_t rest,
     return result;
 }
 
+int work_item_list_paths(void *context, struct string_array *paths) {
+    const struct work_item *item = context;
+    const struct work_item *items = item - (item->number - 1);
+    size_t size = (size_t)(platform_base_name(item->path) - item->path);
+    size_t first = item->number - 1;
+    size_t end = first;
+
+    /* With -r, the files below one directory follow each other. */
+    size = item->below_size != 0 ? size : 0;
+    while (first != 0 &&
+           strncmp(items[first - 1].path, item->path, size) == 0) {
+        first--;
+    }
+    while (end < item->count &&
+           strncmp(items[end].path, item->path, size) == 0) {
+        end++;
+    }
+    for (size_t i = first; i < end; i++) {
+        RETURN_IF_ERROR(string_array_add(paths, items[i].path));
+    }
+    return QRES_OK;
+}
+
 int work_item_make_directories(const struct work_item *item,
                                struct fault *fault) {
     for (size_t rest = item->below_size; rest != 0; rest--) {
@@ -379,7 +402,6 @@ static void finish_work_item(struct work_list *list, struct work_item *item) {
         totals->input_size += item->input_size;
         totals->output_size += item->output_size;
     }
-    free(item->path);
     free(item->mirror);
 }
 
@@ -497,6 +519,7 @@ static void run_work_items(struct work_list *list) {
 
     for (size_t i = 0; i < list->items.count; i++) {
         items[i].number = i + 1;
+        items[i].count = list->items.count;
         measure_work_item(list, &items[i]);
         useful += items[i].threads;
         total += items[i].size;
@@ -543,6 +566,9 @@ enum exit_code work_list_run(const struct options *options,
     }
     if (options->recursive && !options->quiet) {
         print_work_summary(&list);
+    }
+    for (size_t i = 0; i < list.items.count; i++) {
+        free(list.items.items[i].path);
     }
     ARRAY_FREE(&list.items);
     return list.worst;

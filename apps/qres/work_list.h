@@ -9,6 +9,7 @@
 #include "options.h"
 
 struct json;
+struct string_array;
 
 /* One input file. The list is complete before the first one is processed. */
 struct work_item {
@@ -17,6 +18,7 @@ struct work_item {
     char *mirror;       /* `path` in the output directory; or NULL */
     size_t below_size;  /* of the end of both, below their root directories */
     size_t number;      /* in the list, from 1 */
+    size_t count;       /* of the items, which are an array */
     char counter[48];   /* such as "[3/40] "; empty without -r */
     bool is_last;
     bool shows_progress;
@@ -55,6 +57,9 @@ typedef enum exit_code work_call(const struct options *options,
 enum exit_code work_list_run(const struct options *options,
                              enum command_id command, work_prepare *prepare,
                              work_call *call, void *context);
+
+/* Adds the paths of at least all items beside this one. Thread-safe. */
+int work_item_list_paths(void *item, struct string_array *paths);
 
 /* Creates the directories of `mirror`, as private as those of `path`. */
 int work_item_make_directories(const struct work_item *item,

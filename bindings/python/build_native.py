@@ -88,7 +88,6 @@ struct dataset_preset {
     const struct qres_field *fields;
     const struct qres_logical *types;
     uint64_t field_count;
-    uint8_t date_order;
     const char *root;
     const char *directory;
     const struct dataset_member *members;
@@ -165,7 +164,9 @@ struct files_numbers files_numbers_of(const struct qres_file *, uint32_t field);
 void files_read_as_text(struct qres_file *file, uint32_t field);
 struct qres_cell { const uint8_t *text; size_t size; };
 _Bool qres_meaning_is_null_marker(struct qres_cell);
-void files_dates_apply(struct qres_file *, uint8_t order);
+int files_compress_in_tree(const char *, const char *, const struct qres_compression *,
+                           const struct qres_options *, struct qres_compressed *,
+                           struct qres_error *);
 struct anomaly_request {
     const char *const *paths;
     size_t path_count;
@@ -253,7 +254,7 @@ CODE = """
 #include "file_wal.h"
 #include "files_arrays.h"
 #include "files_arrow.h"
-#include "files_dates.h"
+#include "dialect_survey.h"
 #include "files_row_time.h"
 #include "lake_log.h"
 #include "number_table.h"

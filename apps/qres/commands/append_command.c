@@ -9,6 +9,7 @@
 
 #include "base_json.h"
 #include "choices.h"
+#include "dialect_survey.h"
 #include "file_dataset.h"
 #include "file_wal.h"
 #include "files_row_time.h"
@@ -94,7 +95,8 @@ static int open_new_rows(struct appending *task, const char *path,
 static int add_rows(struct appending *task, const char *path,
                     struct pack_counts *counts, struct fault *fault) {
     const struct options *options = task->options;
-    struct pack_job next = {0};
+    struct dialect_scope scope = {.path = task->job.tail.file->name};
+    struct pack_job next = {.dialect = {dialect_survey, &scope}};
     int result = open_new_rows(task, path, fault);
 
     task->job.by_name = options->join || task->joined != NULL;
@@ -226,7 +228,7 @@ static int append_and_report(struct appending *task, struct fault *fault) {
     }
     say_mended(path, &counts);
     if (!options->quiet) {
-        say_dates(path, task->prior, &counts);
+        say_dates(path, &counts);
     }
     return QRES_OK;
 }

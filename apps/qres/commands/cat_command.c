@@ -20,11 +20,6 @@
 static void say_times(const struct qres_counts *counts, const char *path) {
     const char *name = counts->time_name;
 
-    if (counts->doubtful_rows != 0) {
-        say("%s: ambiguous timestamps in column \"%s\": parsed as %s, but %s "
-            "would select different rows; choose one with --time-format",
-            path, name, counts->time_format, counts->other_format);
-    }
     if (counts->rows == 0 && name[0] == '\0') {
         say("%s: no rows in the requested time range; check --from and --to",
             path);
@@ -230,7 +225,7 @@ static enum exit_code say_result(const struct cat *cat,
         say("%s: no rows in the range %s; `qres info` shows the row count",
             name, options->rows);
     }
-    return counts->doubtful_rows == 0 ? EXIT_CODE_DONE : EXIT_CODE_NO;
+    return EXIT_CODE_DONE;
 }
 
 static bool asks_for_raw(const struct options *options) {

@@ -66,6 +66,7 @@ struct task {
     struct compress_job job;    /* compress */
     struct pack_counts counts;  /* compress */
     struct plan_use plan;       /* compress */
+    struct dialect_scope scope; /* compress */
     enum qres_form origin;      /* decompress */
     struct qres_prior prior;    /* --prior; or zeroed */
     struct joined *joined;      /* --join: instead of `path`; or NULL */
@@ -255,6 +256,7 @@ struct task_run {
     struct joined *joined;
     struct prior_file prior;
     struct name_table written;
+    struct dialect_memo dialects;
     struct plan_history *plans; /* compress, with several files; or NULL */
 };
 
@@ -268,6 +270,7 @@ static void start_task(struct task *task, const struct options *options,
                           .out = {.fd = -1},
                           .tail = {.fd = -1},
                           .prior = run->prior.prior,
+                          .scope.memo = &run->dialects,
                           .joined = run->joined,
                           .written = &run->written,
                           .is_early = is_early};
@@ -387,7 +390,9 @@ static enum exit_code for_each(const struct options *options,
         (options->recursive || options->operand_count > 1)) {
         run->plans = plan_history_open();
     }
+    dialect_memo_open(&run->dialects);
     worst = work_list_run(options, run->command, prepare_task, run_task, run);
+    dialect_memo_close(&run->dialects);
     plan_history_close(run->plans);
     name_table_free(&run->written);
     return worst;
@@ -480,6 +485,29 @@ static void fill_job(struct task *task, struct pack_job *job) {
     }
 }
 
+/* The other inputs and the output directory decide what a file leaves open. */
+static void find_scope(struct task *task) {
+    const struct options *options = task->options;
+    struct dialect_scope *scope = &task->scope;
+
+    scope->path = task->out.temporary != NULL ? task->out_name : NULL;
+    scope->input = task->joined != NULL ? "" : task->path;
+    scope->list_inputs = task->joined != NULL ? NULL : work_item_list_paths;
+    scope->context = task->item;
+    scope->hints = (struct qres_text_hints){.header = options->header,
+                                            .skip = options->skip,
+                                            .encoding = options->encoding};
+    task->job.pack.dialect = (struct dialect_source){dialect_survey, scope};
+}
+
+static uint8_t repeat_dialect(void *old, enum dialect_question question,
+                              uint32_t header) {
+    struct table_dialect stored = table_dialect_read(old);
+
+    (void)header;
+    return question == DIALECT_DATE_ORDER ? stored.date_order : stored.mark;
+}
+
 static int open_packed(struct task *task, struct fault *fault) {
     RETURN_IF_ERROR(open_output(task, fault));
     return task->is_early ? QRES_OK : claim_output_log(task, fault);
@@ -545,7 +573,7 @@ static void report_all(const struct task *task, const struct pack_job *job,
     }
     say_mended(task->out.name, counts);
     if (!task->options->quiet && task->out.is_named) {
-        say_dates(task->out_name, &task->prior, counts);
+        say_dates(task->out_name, counts);
     }
     if (!task->options->quiet && task->out.is_named &&
         job->column_types != NULL) {
@@ -620,8 +648,9 @@ static bool repeats_output(struct task *task) {
     bool is_same;
 
     output_close(&task->out);
+    task->job.pack.dialect = (struct dialect_source){repeat_dialect, &old};
     is_same = input_open(&old, task->out_name, &fault) == QRES_OK &&
-              output_scratch(&task->out, &fault) == QRES_OK &&
+              old.can_seek && output_scratch(&task->out, &fault) == QRES_OK &&
               pack_task(task, &fault) == QRES_OK &&
               output_reread(&task->out, &made, &fault) == QRES_OK &&
               has_same_bytes(&made, &old);
@@ -683,6 +712,7 @@ static int compress_one(struct task *task, struct fault *fault) {
     }
     RETURN_IF_ERROR(result);
     RETURN_IF_ERROR(fault_code(fault, plan_use_take(&task->plan, job)));
+    find_scope(task);
     return pack_task(task, fault);
 }
 
@@ -832,6 +862,7 @@ static int convert(struct task *task, enum qres_form form, uint64_t *rows,
     int result = qres_open(&file, task->path, &options, NULL);
 
     if (result == QRES_OK) {
+        files_use_directory(file, NULL);
         result = qres_file_export(file, &all, form, write_converted,
                                   &conversion, NULL);
     }

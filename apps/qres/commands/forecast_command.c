@@ -126,9 +126,6 @@ static enum exit_code forecast(const struct options *options, const char *state,
         report, &request,
         options->hours == 0 ? FORECAST_HOURS_MAX : options->hours, &fault);
 
-    if (report->series.date_warning.text[0] != '\0') {
-        say("%s", report->series.date_warning.text);
-    }
     if (result == QRES_E_STATE) {
         say("%s: %s", name, fault.reason);
         return EXIT_CODE_NO;

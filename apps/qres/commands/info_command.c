@@ -187,11 +187,14 @@ static void print_times(const struct qres_details *details) {
         print_visible("%s %s", i != 0 ? "," : "",
                       details->columns[details->times[i]].name);
     }
-    print_visible(" (%s%s%s%s), %s to %s\n", details->time_format,
+    print_visible(" (%s%s%s%s)", details->time_format,
                   details->is_time_given ? ", user-specified" : "",
                   details->other_format[0] != '\0' ? " or " : "",
-                  details->other_format, details->first_time,
-                  details->last_time);
+                  details->other_format);
+    if (details->first_time[0] != '\0') {
+        print_visible(", %s to %s", details->first_time, details->last_time);
+    }
+    print_visible("\n");
 }
 
 static void print_lines(const struct qres_details *details) {

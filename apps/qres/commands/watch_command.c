@@ -100,9 +100,6 @@ static void say_reading(const struct watch_tables *all) {
     } else if (layout[0] != '\0') {
         say("%s", layout);
     }
-    if (all->date_warning.text[0] != '\0') {
-        say("%s", all->date_warning.text);
-    }
     for (size_t i = 0; i < all->count; i++) {
         say_encoding(all->tables[i].data.file, all->tables[i].path);
     }

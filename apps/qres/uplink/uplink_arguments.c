@@ -133,8 +133,5 @@ enum exit_code uplink_argument_table(const struct options *options,
     if (result != QRES_OK) {
         return uplink_say_fault(options, &fault);
     }
-    if (table->data.date_warning.text[0] != '\0') {
-        say("%s", table->data.date_warning.text);
-    }
     return EXIT_CODE_DONE;
 }

@@ -105,7 +105,7 @@ class Job:
     threads: Optional[int]
     origin: str = ""  # the file whose permissions an unpacked input has
     common: Any = None  # the Arrow schema of all files of a directory
-    date_order: int = 0  # of day and month in those files
+    is_in_tree: bool = False  # the files beside the input are converted too
 
 
 # ---- the input --------------------------------------------------------------
@@ -291,7 +291,8 @@ def compress_text(job: Job) -> Converted:
     how = ffi.new("struct qres_compression *", {
         "level": calls.text(job.level, "level"), "replaces": job.replace})
     made = ffi.new("struct qres_compressed *")
-    calls.run(lib.qres_compress_file, calls.text(job.path), calls.text(job.target), how,
+    compress = lib.files_compress_in_tree if job.is_in_tree else lib.qres_compress_file
+    calls.run(compress, calls.text(job.path), calls.text(job.target), how,
               calls.options(threads=job.threads, **job.hints), made)
     return Converted(made.row_count, made.column_count)
 
@@ -345,8 +346,7 @@ def run_unpacked(job: Job, table: Unpacked, origin: str, scratch: str) -> Conver
 
 def open_with_common_types(job: Job) -> File:
     """Reads a text table as its directory does: words as null, or numbers as text."""
-    hints = {**job.hints, "date_order": job.date_order}
-    file = open_file(job, job.path, hints)
+    file = open_file(job, job.path, job.hints)
     types = {}
     for field in job.common if job.common is not None and not file.is_typed else ():
         kind, family = file.kinds.get(field.name), family_of(field.type)
@@ -356,8 +356,8 @@ def open_with_common_types(job: Job) -> File:
             types[field.name] = "real" if family == "number" else "text"
     if not types:
         return file
-    declared = filter(None, (hints.get("column_types"), format_types(types)))
-    return open_file(job, job.path, {**hints, "column_types": ",".join(declared)})
+    declared = filter(None, (job.hints.get("column_types"), format_types(types)))
+    return open_file(job, job.path, {**job.hints, "column_types": ",".join(declared)})
 
 
 def own_columns(job: Job, file: File) -> Optional[Sequence[str]]:
@@ -450,7 +450,7 @@ def convert_tree(job: Job, tree: Tree, storage_options: StorageOptions) -> Conve
     def write_file(table: Unpacked, origin: str, output: str, common: Any) -> Converted:
         with job_output(job, output, storage_options) as own, (
                 scratch_directory()) as tmp:
-            own.common, own.date_order = common, tree.date_orders.get(table.name, 0)
+            own.common, own.is_in_tree = common, True
             return run_unpacked(own, table, origin, tmp)
 
     def convert_file(table: Unpacked, origin: str, name: str) -> None:

@@ -56,7 +56,6 @@ class Tree:
         copies: list[str] = []
         if place:
             place.check_lakes()
-        self.date_orders: dict[str, int] = {}  # by name; see `survey`
         self.surveyed: list[str] = []
         stored = [name for name in files if name.lower().endswith(".qres")]
         if to is None and stored and any(map(COLUMNAR_NAME.search, files)):
@@ -79,11 +78,7 @@ class Tree:
             raise MissingFileError(f"{self.name}: no tables to convert; check the path")
 
     def survey(self, options: dict[str, Any], columns: Optional[Sequence[str]]) -> Any:
-        """Sets `date_orders`, and returns the Arrow schema of all files, or None.
-
-        Files with the same columns share their order of day and month, unless it
-        remains ambiguous.
-        """
+        """Returns the Arrow schema of all files, or None."""
         options = {**options, "memory_max": MEMORY_MAX}
         stager = Stager(options["threads"], columns)
 
@@ -98,16 +93,12 @@ class Tree:
                         File(one.path, one.data, None, options).look()
                         yield one
 
-        with warnings.catch_warnings(record=True) as caught:
-            warnings.simplefilter("always", Notice)  # each conversion has its own
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore", Notice)  # each conversion has its own
             for files in (self.files, readable()):
                 with contextlib.suppress(QresError):
                     if inputs := [Input(one.path, one.data) for one in files]:
-                        caught.clear()
                         dataset = Dataset(Recipe(inputs, options, partitioning=False))
-                        if not any("ambiguous timestamps in" in str(one.message)
-                                   for one in caught):
-                            self.date_orders = shared_date_orders(dataset)
                         self.surveyed = dataset.paths
                         lib.dataset_ignore_refusals(dataset.handle)
                         return common_schema(dataset, [
@@ -281,13 +272,6 @@ def without_side_files(inputs: list[Input], files: list[Input]) -> list[Input]:
             doubtful -= set(Dataset(Recipe(inputs, {}, partitioning=False)).paths)
             return [one for one in files if one.path not in doubtful]
     return files
-
-
-def shared_date_orders(dataset: Dataset) -> dict[str, int]:
-    """Empty if the files differ in their columns, and so may be unrelated."""
-    names = {one[:2] for one, rows in zip(dataset.headers, dataset.counts) if rows}
-    return dict.fromkeys(dataset.paths if len(names) == 1 else (),
-                         dataset.recipe.date_order)
 
 
 def has_same_content(new: str, old: str) -> bool:

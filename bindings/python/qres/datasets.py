@@ -48,7 +48,6 @@ class Recipe:
     partitioning: Optional[bool] = None
     root: Optional[bytes] = None
     directory: bytes = b""
-    date_order: int = 0
     refusals: Sequence[Optional[bytes]] = ()
 
 
@@ -153,7 +152,7 @@ class Dataset(Reader):
             "types": lent.types([Column("", np.empty(0), logical=logical)
                                  for _, _, logical in self.schema]),
             "root": text(recipe.root), "directory": text(recipe.directory),
-            "date_order": recipe.date_order, "refusals": refusals})
+            "refusals": refusals})
 
     def open(self) -> Any:
         recipe, lent = self.recipe, Lent()
@@ -196,7 +195,6 @@ class Dataset(Reader):
         self.recipe = replace(
             self.recipe, inputs=inputs, options=portable_options(self.options),
             root=ffi.string(preset.root), directory=ffi.string(preset.directory),
-            date_order=preset.date_order,
             refusals=[ffi.string(one) if one else None
                       for one in preset.refusals[0:info.field_count]]
             if info.field_count else ())
@@ -208,8 +206,7 @@ class Dataset(Reader):
         handle = self.calls.create(place, lib.qres_file_close, lib.qres_dataset_file,
                                    self.dataset, index, place)
         path, data, _ = recipe.inputs[index]
-        file = File(path, data, None,
-                    {**recipe.options, "date_order": recipe.date_order}, handle)
+        file = File(path, data, None, recipe.options, handle)
         file.calls = self.calls
         file.source = os.path.join(os.fsdecode(recipe.directory), path)
         file.look().row_count = self.counts[index]
@@ -412,7 +409,7 @@ class Dataset(Reader):
 def as_dataset(files: Sequence[Reader]) -> Dataset:
     if isinstance(files[0], Dataset):
         return files[0]
-    options = {key: one for key, one in files[0].options.items() if key != "date_order"}
+    options = files[0].options
     return Dataset(Recipe([Input(one.source, one.data) for one in files
                            if isinstance(one, File)], options, partitioning=False))
 

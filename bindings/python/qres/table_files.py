@@ -259,9 +259,7 @@ class File(Reader):
                                         for one in settings]
 
     def open(self) -> Any:
-        options = dict(self.options)
-        date_order = options.pop("date_order", 0)
-        given = self.calls.options(**options)
+        given = self.calls.options(**self.options)
         if isinstance(self.data, Source):
             # Other threads could wait forever for the GIL of an Arrow consumer.
             given.read, given.size, given.threads = lib.on_read, self.data.size, 0
@@ -270,10 +268,8 @@ class File(Reader):
             held = self.calls.hold(self.data)
             given.bytes, given.size = held, len(held)
         place = ffi.new("struct qres_file **")
-        handle = self.calls.create(place, lib.qres_file_close, lib.qres_open, place,
-                                   self.calls.text(self.path), given)
-        lib.files_dates_apply(handle, date_order)
-        return handle
+        return self.calls.create(place, lib.qres_file_close, lib.qres_open, place,
+                                 self.calls.text(self.path), given)
 
     def read_as_text(self, place: int) -> None:
         """Makes strings of a column of a text table."""

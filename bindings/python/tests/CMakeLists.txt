@@ -74,6 +74,7 @@ set(product ${PROJECT_SOURCE_DIR} $<TARGET_FILE:qres>)
 long_python_test(frames ${run} ${tests}/test_frames.py 2000)
 long_python_test(arrow_random ${run} ${tests}/test_arrow_random.py --frames 2000)
 long_python_test(merge_model ${run} ${tests}/test_merge_model.py ${product} 600)
+long_python_test(dialects ${run} ${tests}/test_dialects.py ${product} 200)
 long_python_test(convert_memory ${run} ${tests}/convert_memory.py)
 long_python_test(home_assistant_scale ${run} ${tests}/home_assistant_scale.py
   ${product} 3)

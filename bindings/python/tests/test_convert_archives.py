@@ -376,9 +376,9 @@ def notices(function, *arguments, **options):
 def test_an_export_keeps_the_date_order_of_its_directory():
     os.mkdir("text")
     Path("text/a.csv").write_text("time,v\n01/02/2025 10:00,1\n")
-    assert "ambiguous" in notices(qres.convert, "text", "alone", to="parquet")
+    assert "is text" in notices(qres.convert, "text", "alone", to="parquet")
     Path("text/b.csv").write_text("time,other\n01/13/2025 10:00,2\n")
-    assert "ambiguous" in notices(qres.convert, "text", "unrelated", to="parquet")
+    assert "is text" in notices(qres.convert, "text", "unrelated", to="parquet")
     Path("text/b.csv").write_text("time,v\n01/13/2025 10:00,2\n")
     notices(qres.convert, "text", "stored")
     for source in ("text", "stored"):
@@ -541,8 +541,7 @@ def test_delta_and_iceberg_tables():
 def test_imported_text_keeps_its_name():
     names = ["A.CSV", "b.csv", "c.001.csv", "d.log.1", "e.txt"]
     make_zip("a.zip", dict.fromkeys(names, b"time,v\n01/02/2025 10:00,1\n"))
-    with warns("a.zip/A.CSV: ambiguous timestamps"):
-        assert qres.convert("a.zip", "stored/").is_complete
+    assert qres.convert("a.zip", "stored/").is_complete
     subprocess.run([QRES, "decompress", "-qr", "stored", "-o", "back"], check=True)
     assert names_in("back") == names
 

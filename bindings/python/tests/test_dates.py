@@ -40,6 +40,7 @@ def read(path, column="time", **options):
 
 def test_files_share_one_order(tmp_path):
     for spelling in (AMERICAN, "%m/%d/%Y %H:%M", "%d/%m/%y %I:%M %p", "%y.%m.%d %H:%M"):
+        (tmp_path / "2025-06-11.qres").unlink(missing_ok=True)
         paths = write_days(tmp_path, ["2025-06-11", "2025-06-12", "2025-06-13"],
                            spelling)
         wanted = list(hours("2025-06-11", 72))
@@ -62,17 +63,15 @@ def test_ambiguity_gives_one_notice(tmp_path):
     [path] = write_days(tmp_path, ["2025-06-11"], AMERICAN)
     for paths in ([path], [path, path]):
         values, [notice] = read(paths)
-        assert values[:24] == list(hours("2025-06-11"))
-        assert "ambiguous" in notice and "time_format" in notice
+        assert values[:24] == list(hours("2025-06-11").strftime(AMERICAN))
+        assert "is text" in notice and "time_format" in notice
     assert read(path, time_format=AMERICAN) == (list(hours("2025-06-11")), [])
 
 
-def test_contradicting_files_give_a_notice(tmp_path):
+def test_files_keep_the_order_that_they_prove(tmp_path):
     paths = (write_days(tmp_path, ["2025-06-13"], "%m/%d/%Y %H:%M")
              + write_days(tmp_path, ["2025-06-14"], "%d/%m/%Y %H:%M"))
-    values, [notice] = read(paths)
-    assert values == list(hours("2025-06-13", 48))
-    assert "time_format" in notice and all(path.as_posix() in notice for path in paths)
+    assert read(paths) == (list(hours("2025-06-13", 48)), [])
 
 
 def test_second_column_follows_the_first(tmp_path):

@@ -66,7 +66,8 @@ def test_possible_thousands_are_text(tmp_path):
     for first in (100, 900, 990):
         cells = [f"{first + 7 * i:,}".replace(",", ".") for i in range(300)]
         table = qres.open(write_csv(tmp_path / "a.csv", cells))
-        assert READERS[1](table, "v") == cells
+        with noticed("decimal mark is ambiguous"):
+            assert READERS[1](table, "v") == cells
         table = qres.open(write_csv(tmp_path / "a.csv", ["0.125", *cells]))
         assert READERS[1](table, "v")[1:] == [float(cell) for cell in cells]
 
@@ -182,15 +183,15 @@ def test_files_with_the_same_unit_give_numbers(tmp_path):
     assert table["v"].tolist() == [1.5, 2.5, 3.5, 4.5, None, None]
 
 
-def test_files_with_different_marks_are_reported(tmp_path):
-    with noticed("has a decimal comma in"):
-        table = qres.open(two_days(tmp_path, ["20,3", "20,4"], ["25.212", "25.112"]))
-    assert table["v"].tolist() == [20.3, 20.4, 25.212, 25.112]
+def test_files_with_doubtful_marks_give_text(tmp_path):
+    _, second = two_days(tmp_path, ["20,3", "20,4"], ["25.212", "25.112"])
+    with noticed("decimal mark is ambiguous"):
+        assert qres.open(second)["v"].tolist() == ["25.212", "25.112"]
 
 
 def test_append_refuses_other_numbers(tmp_path):
     target = tmp_path / "a.qres"
-    for old, new, words in [("20,3", "25.212", "decimal point"),
+    for old, new, words in [("20,3", "25.5", "decimal point"),
                             ("20.3 kW", "25200 W", "has the unit kW")]:
         first, second = two_days(tmp_path, [old] * 24, [new] * 24)
         subprocess.run([sys.argv[2], "compress", "-qf", first], check=True)

@@ -259,9 +259,6 @@ static int group_findings(struct anomaly_scan *scan) {
 static void report_notices(const struct watch_tables *all) {
     const struct qres_options *options = &all->options;
 
-    if (all->date_warning.text[0] != '\0') {
-        options->notice(options->context, &all->date_warning);
-    }
     for (size_t i = 0; i < all->count; i++) {
         const struct watch_table *table = &all->tables[i];
         size_t skipped = table->order.row_count - table->order.count;

@@ -88,10 +88,6 @@ int qres_sensors_open_long(struct qres_sensors **sensors,
         result = fill_info(made);
     }
     c_locale_leave(&locale);
-    if (result == QRES_OK && options != NULL && options->notice != NULL &&
-        made->tables.date_warning.text[0] != '\0') {
-        options->notice(options->context, &made->tables.date_warning);
-    }
     if (result == QRES_OK) {
         *sensors = made;
         return QRES_OK;

@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "files_dates.h"
 #include "native_only.h"
 #include "open_file.h"
 #include "watch_tables.h"
@@ -270,19 +269,6 @@ static int open_watched_file(struct watch_tables *all,
     return number_table_open(&table->data, table->path, &options, fault);
 }
 
-static void share_date_order(struct watch_tables *all) {
-    struct files_dates dates = {0};
-    uint8_t order;
-
-    for (size_t i = 0; i < all->count; i++) {
-        (void)files_dates_add(&dates, all->tables[i].data.file);
-    }
-    order = files_dates_decide(&dates, "--time-format", &all->date_warning);
-    for (size_t i = 0; i < all->count; i++) {
-        files_dates_apply(all->tables[i].data.file, order);
-    }
-}
-
 static int order_table(struct watch_tables *all, struct watch_table *table,
                        struct fault *fault) {
     bool is_unaligned = NATIVE_ONLY(all->is_unaligned);
@@ -292,9 +278,6 @@ static int order_table(struct watch_tables *all, struct watch_table *table,
     RETURN_IF_ERROR(number_table_describe(
         &table->data, is_unaligned ? TIMES_OPTIONAL : TIMES_REQUIRED, fault));
     RETURN_IF_ERROR(number_table_times(&table->data, order, fault));
-    if (all->date_warning.text[0] == '\0') {
-        all->date_warning = table->data.date_warning;
-    }
     if (!is_unaligned) {
         drop_strays(order);
     }
@@ -377,9 +360,6 @@ int watch_tables_open(struct watch_tables *all, const char *const *paths,
         all->tables[i].path = paths[i];
     }
     RETURN_IF_ERROR(for_each_table(all, open_watched_file, error));
-    if (NATIVE_ONLY(count > 1)) {
-        share_date_order(all);
-    }
     RETURN_IF_ERROR(for_each_table(all, order_table, error));
     share_label_fields(all);
     RETURN_IF_ERROR(for_each_table(all, read_labels, error));

@@ -84,11 +84,10 @@ struct watch_tables {
     int64_t last_row_s; /* of the readings that it was fed, or NO_TIME */
     ARRAY(struct zone_change) zones; /* of the first table */
     bool has_zone;
-    struct qres_error date_warning; /* no text: the dates are not ambiguous */
-    struct qres_options options;    /* the caller's */
-    const char *sensor;             /* likewise */
-    bool is_muted;                  /* notices are not passed on */
-    struct qres_error notice;       /* the last that was */
+    struct qres_options options; /* the caller's */
+    const char *sensor;          /* likewise */
+    bool is_muted;               /* notices are not passed on */
+    struct qres_error notice;    /* the last that was */
 };
 
 /*

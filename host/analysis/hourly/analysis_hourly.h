@@ -291,7 +291,6 @@ struct hourly_series {
     uint64_t rows;
     uint64_t skipped_rows;  /* without a usable number or timestamp */
     unsigned damaged_files; /* of a stream; their readable rows are used */
-    struct qres_error date_warning; /* no text: the dates are not ambiguous */
 };
 
 /*

@@ -194,7 +194,6 @@ static int add_file(struct hourly_reader *reader, const char *path,
         result = add_table(reader, &table, fault);
     }
     if (request->state == NULL) {
-        reader->series->date_warning = table.date_warning;
     }
     number_table_close(&table);
     return result;

@@ -22,6 +22,8 @@ typedef int input_source(void *context, uint64_t offset, void *out, size_t size,
 
 #define INPUT_PEEK_MAX 10
 
+struct dialect_source;
+
 struct input {
     const char *name;      /* as messages say it */
     const uint8_t *memory; /* instead of a file; or NULL */
@@ -30,6 +32,8 @@ struct input {
     void (*release)(void *context); /* at the end; or NULL */
     const char
         *encoding; /* of the table in a .qres file, by the user; or NULL */
+    /* For what the table in a .qres file leaves open; or NULL. */
+    const struct dialect_source *dialect;
     int fd;
     int stop; /* of a pipe: another one, readable when it is to end; 0: none */
     bool can_seek;

@@ -21,8 +21,12 @@ static int take_schema(struct file_meanings *meanings,
     if (result == QRES_OK && source.kind == SOURCE_CSV) {
         result = table_restorer_schema(&meanings->table, reader, &ignored);
         if (result == QRES_OK && meanings->count == 0) {
+            const struct qres_meanings wish = meanings->known;
+
             result =
                 qres_meanings_open(&meanings->known, &meanings->table.dialect);
+            meanings->known.is_thorough = wish.is_thorough;
+            meanings->known.marks = wish.marks;
             meanings->known.is_json |= source_is_json(&source);
             meanings->count =
                 result == QRES_OK ? meanings->table.dialect.columns : 0;
@@ -53,7 +57,8 @@ int file_meanings_take(struct file_meanings *meanings,
         return QRES_OK;
     }
     qres_meanings_choose(&meanings->known, &meanings->table.group);
-    if (NATIVE_ONLY(header_cache_of(reader->in) != NULL)) {
+    if (NATIVE_ONLY(header_cache_of(reader->in) != NULL &&
+                    !meanings->known.is_thorough)) {
         qres_meanings_skip_reals(&meanings->known, &meanings->table.group,
                                  &header_cache_of(reader->in)->is_real);
     }
@@ -109,15 +114,14 @@ static int take_places(struct file_meanings *meanings,
     return result;
 }
 
-int file_meanings_read(struct file_meanings *meanings, struct input *in,
-                       const struct qres_prior *prior, struct fault *fault) {
+static int read_meanings(struct file_meanings *meanings, struct input *in,
+                         const struct qres_prior *prior, struct fault *fault) {
     struct fault ignored = {0};
     struct group_index index = {0};
     struct file_reader reader;
     uint64_t position = in->offset;
     int result = QRES_OK;
 
-    memset(meanings, 0, sizeof *meanings);
     input_seek(in, 0);
     if (file_reader_open(&reader, in, prior, &ignored) == QRES_OK &&
         group_index_read(&index, in, GROUP_INDEX_NO_COLUMN, &ignored) ==
@@ -135,6 +139,85 @@ int file_meanings_read(struct file_meanings *meanings, struct input *in,
     file_reader_close(&reader);
     input_seek(in, position);
     return result;
+}
+
+int file_meanings_read(struct file_meanings *meanings, struct input *in,
+                       const struct qres_prior *prior, struct fault *fault) {
+    memset(meanings, 0, sizeof *meanings);
+    return read_meanings(meanings, in, prior, fault);
+}
+
+int file_meanings_read_marked(struct file_meanings *meanings, struct input *in,
+                              const struct qres_prior *prior, uint8_t mark,
+                              struct fault *fault) {
+    *meanings = (struct file_meanings){
+        .known = {.is_thorough = true, .marks.known = mark}};
+    return read_meanings(meanings, in, prior, fault);
+}
+
+uint8_t file_meanings_ask_mark(const struct qres_meanings *meanings,
+                               const struct dialect_source *source) {
+    enum qres_mark_doubt doubt = qres_meanings_doubt(meanings);
+    bool is_usual = doubt == QRES_MARK_USUAL;
+
+    /* A sensor that is off hides its mark, and 950 may be close to 1.020. */
+    for (uint32_t i = 0; is_usual && i < meanings->dialect->columns; i++) {
+        const uint64_t *count = meanings->counts[i].count;
+
+        is_usual = meanings->of[i].kind != QRES_MEANING_EMPTY &&
+                   (count[COUNT_HUNDREDS] == 0 ||
+                    count[COUNT_POINT_3] + count[COUNT_COMMA_3] == 0);
+    }
+    return doubt != QRES_MARK_SURE
+               ? table_dialect_ask(source,
+                                   is_usual ? DIALECT_USUAL_MARK : DIALECT_MARK,
+                                   meanings->dialect)
+               : 0;
+}
+
+bool file_meanings_is_open(const struct file_meanings *meanings,
+                           uint32_t column) {
+    return !meanings->known.is_json &&
+           qres_meaning_counts_doubt(&meanings->known.counts[column],
+                                     &meanings->known.marks) >=
+               (meanings->is_disputed ? QRES_MARK_USUAL : QRES_MARK_OPEN);
+}
+
+int file_meanings_settle(struct file_meanings *meanings, struct input *in,
+                         const struct qres_prior *prior, bool keeps_guess,
+                         struct fault *fault) {
+    struct qres_meanings *known = &meanings->known;
+    enum qres_mark_doubt doubt =
+        meanings->count != 0 ? qres_meanings_doubt(known) : QRES_MARK_SURE;
+    bool is_disputed;
+    uint8_t mark;
+
+    if (doubt == QRES_MARK_SURE) {
+        return QRES_OK;
+    }
+    mark = in->can_seek ? table_dialect_read(in).mark : 0;
+    mark = mark != 0 ? mark : file_meanings_ask_mark(known, in->dialect);
+    is_disputed = mark == DIALECT_DISPUTED;
+    mark = is_disputed ? 0 : mark;
+    /* The shapes have not told 0.212, a sure decimal point, from 25.212. */
+    if (known->marks.separator != ';' && in->can_seek &&
+        (mark == ',' || (mark == 0 && !keeps_guess &&
+                         (is_disputed || doubt == QRES_MARK_OPEN)))) {
+        file_meanings_close(meanings);
+        RETURN_IF_ERROR(
+            file_meanings_read_marked(meanings, in, prior, mark, fault));
+    } else if (mark != 0) {
+        known->marks.known = mark;
+        qres_meanings_decide(known);
+    }
+    meanings->is_disputed = is_disputed;
+    for (uint32_t i = 0; i < meanings->count && !keeps_guess; i++) {
+        if (file_meanings_is_open(meanings, i)) {
+            known->of[i] = (struct qres_meaning){.kind = QRES_MEANING_TEXT,
+                                                 .unit = known->of[i].unit};
+        }
+    }
+    return QRES_OK;
 }
 
 void file_meanings_declare(struct file_meanings *meanings, uint32_t column,

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "meaning.h"
+#include "table_dialect.h"
 #include "table_restorer.h"
 
 /* ==== Logical types of a file (file_meanings.c) =========================== */
@@ -24,6 +25,7 @@ struct file_meanings {
     struct table_restorer table;
     struct qres_meanings known; /* of the columns of the table */
     uint32_t count;             /* of them; 0: it is no table */
+    bool is_disputed;           /* similar tables do not have the usual mark */
 };
 
 /*
@@ -37,6 +39,23 @@ void file_meanings_decide(struct file_meanings *meanings);
 /* All of a file that can seek; `in` stays where it is. */
 int file_meanings_read(struct file_meanings *meanings, struct input *in,
                        const struct qres_prior *prior, struct fault *fault);
+/* The same with is_thorough, and the known decimal mark or 0. */
+int file_meanings_read_marked(struct file_meanings *meanings, struct input *in,
+                              const struct qres_prior *prior, uint8_t mark,
+                              struct fault *fault);
+/*
+ * Asks `source` for the decimal mark of a table whose cells leave it open.
+ * Returns 0 if they do not, and otherwise what `source` returns.
+ */
+uint8_t file_meanings_ask_mark(const struct qres_meanings *meanings,
+                               const struct dialect_source *source);
+/*
+ * Replaces a guessed decimal mark by the one that the file stores or its
+ * directory shows. Without one, open columns become text, unless `keeps_guess`.
+ */
+int file_meanings_settle(struct file_meanings *meanings, struct input *in,
+                         const struct qres_prior *prior, bool keeps_guess,
+                         struct fault *fault);
 /*
  * The writer stored numbers in this column. Overrides what was inferred from
  * its name or from number formats, unless it has cells that are not numbers.
@@ -52,6 +71,9 @@ void file_meanings_confirm_text(struct file_meanings *meanings,
  */
 bool file_meanings_doubts_mark(const struct file_meanings *meanings,
                                uint32_t column);
+/* After file_meanings_settle: whether the mark of a column is still a guess. */
+bool file_meanings_is_open(const struct file_meanings *meanings,
+                           uint32_t column);
 /* Whether the column has JSON strings that look like numbers. */
 bool file_meanings_has_digit_strings(const struct file_meanings *meanings,
                                      uint32_t column);

@@ -13,6 +13,7 @@
 #include "group_index.h"
 #include "input.h"
 #include "native_only.h"
+#include "table_dialect.h"
 
 static int add(struct group_index *index, const struct group_place *place,
                struct fault *fault) {
@@ -46,6 +47,9 @@ static int walk_heads(struct group_index *index, const struct input *in,
                        head.type == QRES_CHUNK_META &&
                        chunk_has_tag(in, index->end, COLUMN_TYPES_TAG))) {
             index->types_offset = index->end;
+        } else if (head.type == QRES_CHUNK_META &&
+                   chunk_has_tag(in, index->end, DIALECT_TAG)) {
+            index->dialect_offset = index->end;
         } else if (head.type == QRES_CHUNK_GROUP) {
             int result;
 

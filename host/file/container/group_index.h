@@ -31,15 +31,16 @@ struct group_place {
 struct group_index {
     ARRAY(struct group_place) places;
     uint64_t rows;
-    uint64_t end;           /* behind the last whole chunk */
-    uint64_t schema_offset; /* of the last SCHEMA; 0: none */
-    uint64_t index_offset;  /* of the last INDEX; 0: none */
-    uint64_t note_offset;   /* of the last META of qres; 0: none */
-    uint64_t fields_offset; /* of the last META of fields_note.c; 0: none */
-    uint64_t types_offset;  /* of the last META of column_types.c; 0: none */
-    bool is_complete;       /* the last chunk is END */
-    bool is_appended;       /* a chunk follows an END */
-    bool is_damaged;        /* chunks follow behind `end`, up to an END */
+    uint64_t end;            /* behind the last whole chunk */
+    uint64_t schema_offset;  /* of the last SCHEMA; 0: none */
+    uint64_t index_offset;   /* of the last INDEX; 0: none */
+    uint64_t note_offset;    /* of the last META of qres; 0: none */
+    uint64_t fields_offset;  /* of the last META of fields_note.c; 0: none */
+    uint64_t types_offset;   /* of the last META of column_types.c; 0: none */
+    uint64_t dialect_offset; /* of the last META of table_dialect.c; or 0 */
+    bool is_complete;        /* the last chunk is END */
+    bool is_appended;        /* a chunk follows an END */
+    bool is_damaged;         /* chunks follow behind `end`, up to an END */
 };
 
 /*

@@ -128,7 +128,6 @@ int time_decoder_open(struct qres_table_decoder **decoder,
 struct time_choice {
     const char *columns; /* "time", "date,hour"; names or numbers */
     const char *format;
-    uint8_t date_order; /* for ambiguous dates; see date_order.c */
 };
 
 /*

@@ -11,7 +11,6 @@
 #include "file_dataset_private.h"
 #include "files_row_time.h"
 #include "file_wal.h"
-#include "files_dates.h"
 #include "files_rows.h"
 #include "header_cache.h"
 #include "output_name.h"
@@ -29,10 +28,10 @@ struct dataset_loader {
     struct qres_dataset *dataset;
     const struct qres_dataset_plan *plan;
     const struct dataset_member *members; /* of the preset */
-    struct files_dates dates;
     ARRAY(bool) used_types;     /* by offset in the hints' column_types */
     struct header_cache header; /* of the latest text table */
     uint64_t cache_size;        /* bytes that are left for small files */
+    bool has_open_dates;        /* a file has given the notice about them */
     bool is_muted;              /* the files have already given their notices */
     struct fault *fault;
 };
@@ -103,6 +102,12 @@ static uint32_t checksum_names(const struct qres_file *file, uint64_t count) {
     return checksum;
 }
 
+static int refuse_path(void *context, const char *path) {
+    (void)context;
+    (void)path;
+    return 1;
+}
+
 /* A scan has no `loader`. The caller closes the file, also after an error. */
 static struct qres_file *open_dataset_file(const struct qres_dataset *dataset,
                                            const struct dataset_file *own,
@@ -110,11 +115,18 @@ static struct qres_file *open_dataset_file(const struct qres_dataset *dataset,
                                            struct fault *fault) {
     static const struct header_cache none;
     const struct files_access access = {
-        own->input.context, dataset->files.count > 1 ? SMALL_FILE_SIZE_MAX : 0,
-        loader != NULL ? &loader->header : &none, dataset->selects_types,
-        loader != NULL ? loader->used_types.items : NULL};
+        own->input.context,
+        dataset->files.count > 1 ? SMALL_FILE_SIZE_MAX : 0,
+        loader != NULL ? &loader->header : &none,
+        dataset->selects_types,
+        loader != NULL ? loader->used_types.items : NULL,
+        own->is_listed || !dataset->is_confined ? &dataset->self->dialects
+                                                : NULL};
     struct qres_options options = dataset->reporter.options;
     char absolute[2 * DATASET_PATH_SIZE];
+    /* Only opening may call `authorize`; the memo keeps its answers. */
+    int (*later)(void *, const char *) =
+        dataset->is_confined ? refuse_path : NULL;
     const char *path = own->path;
     struct qres_file *file;
 
@@ -134,10 +146,11 @@ static struct qres_file *open_dataset_file(const struct qres_dataset *dataset,
     }
     file = files_open_member(path, &options, &access, fault);
     if (fault->result == QRES_OK) {
-        if (own->has_ambiguous_dates) {
-            files_dates_apply(file, dataset->date_order);
-        }
+        file->scope.context = options.context;
+        file->scope.authorize =
+            loader != NULL ? loader->plan->authorize : later;
         (void)files_know(file, fault);
+        file->scope.authorize = later;
     }
     return file;
 }
@@ -430,20 +443,18 @@ static int keep_or_close(struct dataset_loader *loader, size_t index) {
     struct qres_dataset *dataset = loader->dataset;
     struct dataset_file *file = &dataset->files.items[index];
     uint64_t size = files_cached_size(file->open);
-    int result = QRES_OK;
+    int result;
 
     dataset_mute(&file->open->options);
-    if (!file->has_ambiguous_dates) {
-        if (size <= loader->cache_size) {
-            loader->cache_size -= size;
-            return QRES_OK;
-        }
-        /* The last files stay open, because a recorder may change them. */
-        if (dataset->files.count - index <= DATASET_OPEN_MAX) {
-            return QRES_OK;
-        }
-        result = summarize_file(dataset, file, loader->fault);
+    if (size <= loader->cache_size) {
+        loader->cache_size -= size;
+        return QRES_OK;
     }
+    /* The last files stay open, because a recorder may change them. */
+    if (dataset->files.count - index <= DATASET_OPEN_MAX) {
+        return QRES_OK;
+    }
+    result = summarize_file(dataset, file, loader->fault);
     qres_file_close(file->open);
     file->open = NULL;
     return result;
@@ -461,11 +472,11 @@ static int examine_file(struct dataset_loader *loader, size_t index) {
     }
     RETURN_IF_ERROR(dataset_schema_add(&dataset->schema, file->open, is_alone,
                                        &file->columns, loader->fault));
-    if (is_alone && !dataset->schema.is_fixed) {
-        files_dates_notify(file->open, &file->open->printer);
-    } else if (qres_date_order(file->open->printer.times.key.format) !=
-               QRES_ORDER_NONE) {
-        file->has_ambiguous_dates = files_dates_add(&loader->dates, file->open);
+    if (!dataset->schema.is_fixed && !loader->has_open_dates) {
+        loader->has_open_dates = file->open->printer.ambiguous[0].count != 0;
+        if (is_alone || loader->has_open_dates) {
+            files_dates_notify(file->open, &file->open->printer);
+        }
     }
     dataset->has_named_zone |=
         file->open->printer.source.kind == SOURCE_TYPED &&
@@ -594,8 +605,7 @@ static void forget_table(struct qres_dataset *dataset) {
     memset(dataset->time_names, 0, sizeof dataset->time_names);
 }
 
-static int build_table(struct dataset_loader *loader,
-                       struct qres_error *date_warning) {
+static int build_table(struct dataset_loader *loader) {
     struct qres_dataset *dataset = loader->dataset;
     struct dataset_schema *schema = &dataset->schema;
     int result;
@@ -604,7 +614,6 @@ static int build_table(struct dataset_loader *loader,
         if (!schema->is_fixed) {
             forget_table(dataset);
         }
-        memset(&loader->dates, 0, sizeof loader->dates);
         loader->cache_size =
             dataset->reporter.options.memory_max / DATASET_CACHE_SHARE;
         result = examine_with_types(loader);
@@ -613,8 +622,6 @@ static int build_table(struct dataset_loader *loader,
         loader->is_muted = true;
     } while (schema->is_stale);
     if (!schema->is_fixed) {
-        dataset->date_order =
-            files_dates_decide(&loader->dates, "time_format", date_warning);
         dataset_schema_finish(schema);
     }
     dataset->stored_count = schema->names.count;
@@ -678,10 +685,9 @@ static int load_dataset(struct qres_dataset *dataset,
                                         preset != NULL ? preset->members : NULL,
                                     .is_muted = dataset->is_reopened,
                                     .fault = fault};
-    struct qres_error date_warning = {0};
     size_t count;
 
-    RETURN_IF_ERROR(build_table(&loader, &date_warning));
+    RETURN_IF_ERROR(build_table(&loader));
     if (dataset->is_reopened) {
         return dataset->schema.is_fixed ? QRES_OK
                                         : dataset_schema_report(dataset);
@@ -689,7 +695,7 @@ static int load_dataset(struct qres_dataset *dataset,
     count = dataset->files.count;
     RETURN_IF_ERROR(check_skipped_files(dataset, true, fault));
     if (dataset->files.count != count) {
-        RETURN_IF_ERROR(build_table(&loader, &date_warning));
+        RETURN_IF_ERROR(build_table(&loader));
     }
     RETURN_IF_ERROR(dataset_find_repeats(
         dataset, dataset->schema.names.count - (plan->filename != NULL),
@@ -704,10 +710,8 @@ static int load_dataset(struct qres_dataset *dataset,
     }
     RETURN_IF_ERROR(dataset_find_other_tables(dataset, fault));
     if (dataset_drop_files(dataset) != 0) {
-        RETURN_IF_ERROR(build_table(&loader, &date_warning));
+        RETURN_IF_ERROR(build_table(&loader));
     }
-    dataset->is_date_order_doubtful = date_warning.text[0] != '\0';
-    dataset_warn(dataset, dataset->reporter.name, "%s", date_warning.text);
     return dataset_schema_report(dataset);
 }
 
@@ -770,21 +774,16 @@ static int check_dataset_plan(const struct qres_dataset_plan *plan,
 }
 
 struct dataset_preset dataset_preset_of(const struct qres_dataset *dataset) {
-    return (struct dataset_preset){dataset->info.fields,
-                                   dataset->info.types,
-                                   dataset->info.field_count,
-                                   dataset->date_order,
-                                   dataset->root,
-                                   dataset->directory,
-                                   NULL,
-                                   dataset->refusals.items};
+    return (struct dataset_preset){
+        dataset->info.fields,   dataset->info.types, dataset->info.field_count,
+        dataset->root,          dataset->directory,  NULL,
+        dataset->refusals.items};
 }
 
 static int adopt_preset(struct qres_dataset *dataset,
                         const struct dataset_preset *preset) {
     dataset->is_reopened = true;
     dataset->schema.is_fixed = preset->field_count != 0;
-    dataset->date_order = preset->date_order;
     (void)snprintf(dataset->root, sizeof dataset->root, "%s", preset->root);
     (void)snprintf(dataset->directory, sizeof dataset->directory, "%s",
                    preset->directory);
@@ -806,6 +805,7 @@ static int list_dataset(struct qres_dataset *dataset,
 
     RETURN_IF_ERROR(keep_dataset_options(dataset, fault));
     RETURN_IF_ERROR(check_dataset_plan(plan, fault));
+    dataset->is_confined = plan->authorize != NULL;
     if (preset != NULL) {
         RETURN_IF_ERROR(adopt_preset(dataset, preset));
     } else {
@@ -840,6 +840,7 @@ static int make_dataset(struct qres_dataset **dataset,
         return files_fail_early(options, error);
     }
     atomic_init(&made->users, 1);
+    dialect_memo_open(&made->dialects);
     made->self = made;
     made->reporter.self = &made->reporter;
     made->reporter.blamed = "dataset";
@@ -949,5 +950,6 @@ void qres_dataset_close(struct qres_dataset *dataset) {
     string_array_free(&dataset->copies);
     free(dataset->reporter.name);
     dataset_schema_free(&dataset->schema);
+    dialect_memo_close(&dataset->dialects);
     free(dataset);
 }

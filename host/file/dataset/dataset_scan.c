@@ -204,7 +204,6 @@ static void report_omissions(struct qres_scan *scan) {
     char fate[128] = "read as null";
 
     files_say_omitted(reporter, &scan->counts);
-    files_say_times(reporter, &scan->counts);
     if (path != NULL && scan->dataset->files.count > 1) {
         size_t size = strlen(path);
 

@@ -191,13 +191,12 @@ static bool has_only_words(const struct qres_file *file, uint32_t index,
                            struct qres_meaning *numbers) {
     const struct file_meanings *all = &file->printer.meanings;
     const struct qres_meaning *meaning = file_meanings_of(all, index);
-    struct qres_marks marks = {file->printer.table.dialect.separator, false,
-                               false};
     struct qres_cell name = qres_cell_of(file->fields[index].name);
     struct qres_meaning_counts rest;
 
     if (meaning == NULL || meaning->kind != QRES_MEANING_TEXT ||
-        meaning->is_declared || file->fields[index].kind != QRES_TEXT) {
+        meaning->is_declared || file->fields[index].kind != QRES_TEXT ||
+        file_meanings_is_open(all, index)) {
         return false;
     }
     rest = *counts = count_column_cells(file, index);
@@ -209,11 +208,8 @@ static bool has_only_words(const struct qres_file *file, uint32_t index,
         file->printer.index.places.count > 1) {
         counts->count[COUNT_WORD] = file->info.row_count; /* counting stopped */
     }
-    for (uint32_t i = 0; rest.count[COUNT_NUMBER] != 0 && i < all->count; i++) {
-        qres_meaning_counts_mark(&all->known.counts[i], &marks);
-    }
     rest.count[COUNT_WORD] = rest.names = 0;
-    qres_meaning_counts_decide(&rest, &marks, numbers);
+    qres_meaning_counts_decide(&rest, &all->known.marks, numbers);
     qres_meaning_drop_epoch(numbers);
     qres_meaning_heed(numbers, name.text, name.size);
     qres_meaning_keep_values(numbers, &rest, name);
@@ -318,7 +314,6 @@ int dataset_schema_report(struct qres_dataset *dataset) {
                             ", so it is read as text; cast it, or declare its "
                             "type in the text tables");
         }
-        report_conflict(dataset, traits->format, "");
     }
     if (dataset->schema.lost_index_path != NULL) {
         dataset_warn(
@@ -394,22 +389,6 @@ static void compare_column_units(struct merged_column column, const char *unit,
     traits->has_cell_unit |= meaning != NULL;
 }
 
-/* 25.212 is a fraction, but may be thousands beside a file with 20,3. */
-static void compare_decimal_marks(struct merged_column column, bool has_comma) {
-    char own = has_comma ? ',' : '.';
-
-    if (column.traits->decimal_mark == 0) {
-        column.traits->decimal_mark = own;
-    } else if (column.traits->decimal_mark != own) {
-        note_conflict(column, &column.traits->format,
-                      "has a decimal comma in %s but a decimal point in %s; "
-                      "each file is read with its own mark, so check that the "
-                      "points do not separate thousands",
-                      has_comma ? "this file" : "earlier files",
-                      has_comma ? "earlier files" : "this file");
-    }
-}
-
 static const char *name_values(uint64_t kind, const struct qres_logical *type) {
     return kind == QRES_TEXT                     ? "text"
            : batch_is_time(kind)                 ? "timestamps"
@@ -449,10 +428,6 @@ static void merge_column_type(struct merged_column column,
     widen_column_type(&column.field->kind, column.type, field->kind, type);
     if (column.field->kind < QRES_TEXT) {
         compare_column_units(column, field->unit, meaning);
-    }
-    if (meaning != NULL && column.field->kind == QRES_F64 &&
-        field->kind == QRES_F64) {
-        compare_decimal_marks(column, meaning->comma);
     }
     if (column.field->unit == NULL) {
         column.field->unit = keep_schema_string(column.schema, field->unit);

@@ -97,7 +97,6 @@ struct dataset_file {
     bool is_text; /* not a .qres file */
     bool is_typed;
     bool lacks_header;
-    bool has_ambiguous_dates;
     uint64_t field_count;
     uint32_t time_column;    /* 1 + the position of its first one; 0: none */
     uint32_t names_checksum; /* to notice that it has been replaced */
@@ -136,13 +135,11 @@ struct column_traits {
     bool has_markers;   /* some file has only words such as NA */
     bool has_cell_unit; /* a text table has set `cell_unit` */
     uint8_t cell_unit;  /* written in the cells; 0: none */
-    char decimal_mark;  /* of the first text table with fractions; or 0 */
     struct qres_meaning_counts cells; /* only numbers and words */
     struct column_needs needs;
     struct column_conflict type;
     struct column_conflict spelling;
-    struct column_conflict format; /* decimal mark */
-    const char *refusal;           /* if units or time zones differ; or NULL */
+    const char *refusal; /* if units or time zones differ; or NULL */
 };
 
 /* The union of the columns of all files. Zeroed: empty. */
@@ -175,8 +172,8 @@ struct qres_dataset {
     struct qres_file reporter;
     struct qres_text_hints hints;
     bool selects_types; /* see struct files_access */
-    uint8_t date_order;
-    bool is_date_order_doubtful;
+    bool is_confined;   /* the plan has `authorize` */
+    struct dialect_memo dialects;
     bool skips_repeats;  /* a text would be read if a .qres file changed */
     bool has_named_zone; /* in the row times of a typed table */
     /* The timestamp columns of the first file, and of one that differs. */
@@ -229,7 +226,6 @@ struct dataset_preset {
     const struct qres_field *fields;
     const struct qres_logical *types;
     uint64_t field_count; /* 0: the columns are decided again */
-    uint8_t date_order;
     const char *root;
     const char *directory;
     /* [inputs] limits each file to the rows that it had; or NULL. */

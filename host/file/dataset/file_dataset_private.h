@@ -289,7 +289,7 @@ struct merge_share {
     const struct merge_periods *periods; /* that are replaced; or NULL */
     struct table_plan *plan;             /* of the directory; or NULL */
     uint32_t number;                     /* of the target, from 1 */
-    uint8_t date_order;                  /* for ambiguous dates */
+    unsigned date_orders;                /* of the directory, a bit each */
 };
 
 struct merge_input {

@@ -76,8 +76,6 @@ static int open_stored_files(struct directory_merge *task) {
                          "\"%.40s\"; choose one with --time",
                          dataset->time_names[0], dataset->time_names[1]);
     }
-    task->routes.date_order =
-        dataset->is_date_order_doubtful ? QRES_ORDER_NONE : dataset->date_order;
     merge->result.column_count = dataset->info.field_count;
     return dataset_place_range(dataset, &merge->request.plan.start,
                                &merge->request.plan.stop, merge->times.bounds,
@@ -95,6 +93,9 @@ static int survey_times(struct directory_merge *task, size_t index,
     struct time_columns times;
 
     RETURN_IF_ERROR(files_current_time(file, &times, &merge->fault));
+    if (qres_date_order(times.key.format) != QRES_ORDER_NONE) {
+        task->routes.date_orders |= 1u << files_dialect(file).date_order;
+    }
     routed->has_timeless_rows = true;
     if (merge_needs_times(merge)) {
         RETURN_IF_ERROR(merge_check_times(&times, &merge->fault));
@@ -119,10 +120,6 @@ static int survey_times(struct directory_merge *task, size_t index,
     }
     routed->may_be_in_range |=
         has_plan_range(plan) && (routed->span.far | routed->span.invalid) != 0;
-    routed->may_be_in_range |=
-        merge_needs_times(merge) && task->dataset->is_date_order_doubtful &&
-        task->dataset->files.items[index].has_ambiguous_dates &&
-        task->dataset->date_order != QRES_ORDER_NONE;
     routed->has_timeless_rows = routed->span.known != routed->row_count;
     return QRES_OK;
 }
@@ -331,7 +328,7 @@ static int open_part(struct directory_merge *task, struct merge_share *share,
 
     share->members = task->members.items;
     share->plan = &merge->plan;
-    share->date_order = task->routes.date_order;
+    share->date_orders = task->routes.date_orders;
     task->paths.count = task->members.count = 0;
     RETURN_IF_ERROR(merge_open(part, &request, NULL));
     return collect_notices(task, *part,
@@ -604,8 +601,7 @@ static int probe_partition(struct directory_merge *task,
     /* Sorting reads the timestamps, by which the probe compares the files. */
     struct qres_merge_plan plan = {
         .removes_duplicates = 1,
-        .sorts = task->dataset->time_names[1][0] == '\0' &&
-                 !task->dataset->is_date_order_doubtful,
+        .sorts = task->dataset->time_names[1][0] == '\0',
         .partitioning = plan_part(task, all).partitioning};
     struct u32_array chosen = {0};
     int result = QRES_OK;

@@ -12,7 +12,6 @@
 #include "compress_job.h"
 #include "file_dataset_private.h"
 #include "file_wal.h"
-#include "files_dates.h"
 #include "header_cache.h"
 #include "merge_journal.h"
 #include "thread_pool.h"
@@ -219,6 +218,21 @@ static int64_t read_piece(void *context, uint64_t offset, void *out,
                             piece->offset + offset);
 }
 
+/* It applies to new rows that show no dialect of their own. */
+static struct table_dialect find_target_dialect(const struct merge_job *merge) {
+    struct table_dialect dialect = {0};
+
+    if (merge->first != NULL) {
+        dialect = files_dialect(merge->first);
+    }
+    for (uint8_t order = 1; order < QRES_DATE_ORDER_COUNT; order++) {
+        if (merge_share_of(merge)->date_orders >> 1 == 1u << (order - 1)) {
+            dialect.date_order = order;
+        }
+    }
+    return dialect;
+}
+
 struct qres_file *merge_open_file(const struct merge_job *merge, size_t index,
                                   const struct qres_options *options,
                                   struct fault *fault) {
@@ -238,8 +252,9 @@ struct qres_file *merge_open_file(const struct merge_job *merge, size_t index,
     } else {
         file = files_open(input->path, &own, fault);
     }
-    if (fault->result == QRES_OK && merge_share_of(merge)->date_order != 0) {
-        files_dates_apply(file, merge->request.share->date_order);
+    if (fault->result == QRES_OK &&
+        (input->member == NULL || input->member->scratch != NULL)) {
+        file->assumed = find_target_dialect(merge);
     }
     return file;
 }

@@ -609,7 +609,7 @@ static int divide_input(struct input_router *router, struct qres_file **file,
     const struct merge_router callbacks = {route_row, add_piece, router,
                                            &routes->scratch};
     const struct merge_share share = {.router = &callbacks,
-                                      .date_order = routes->date_order};
+                                      .date_orders = routes->date_orders};
     struct merge_request request = {
         .paths = &router->path,
         .path_count = 1,

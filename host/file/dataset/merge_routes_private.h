@@ -59,7 +59,7 @@ struct routes {
     char time_name[128];
     char
         time_format[QRES_MOMENT_FORMAT_SIZE]; /* if a few rows cannot show it */
-    uint8_t date_order;
+    unsigned date_orders;                     /* of its files, a bit each */
 };
 
 /* Compares the path of a stored file with its first rows: `shadowed_keys`. */

@@ -146,24 +146,18 @@ static int pin_inferred_time(struct text_merge *text) {
     const struct time_columns *own = &text->merge->first->printer.times;
     struct pack_kept *kept = &text->kept;
     struct time_columns merged;
-    /* The remaining dates may no longer show the order of day and month. */
-    bool pins_format = merge_needs_times(text->merge) &&
-                       own->other.count == 0 &&
-                       qres_date_order(own->key.format) != QRES_ORDER_NONE;
 
     if (own->key.count == 0 || text->groups.index.rows == 0 ||
         qres_moment_parts(own->key.format) == QRES_MOMENT_CLOCK ||
-        (own->is_given && !pins_format)) {
+        own->is_given) {
         return QRES_OK;
     }
     RETURN_IF_ERROR(time_columns_guess(
         &merged, &text->groups, &(struct time_key){0}, &text->merge->fault));
-    if (merged.has_other_dates || pins_format) {
+    if (merged.has_other_dates) {
         kept->time = own->key;
-        kept->is_time_inferred |= !own->is_given;
-        if (!pins_format) {
-            row_time_drop_format(&kept->time);
-        }
+        kept->is_time_inferred = true;
+        row_time_drop_format(&kept->time);
     }
     return QRES_OK;
 }
@@ -205,6 +199,25 @@ static int keep_first_notes(struct text_merge *text, const uint32_t *places) {
     return result;
 }
 
+/* The remaining rows may no longer show the dialect. */
+static int keep_dialect(struct text_merge *text, const struct qres_file *file) {
+    struct table_dialect *kept = &text->kept.dialect;
+    struct table_dialect own = files_dialect(file);
+
+    if (own.mark != 0 && kept->mark != 0 && own.mark != kept->mark &&
+        file->printer.meanings.known.marks.known != 0) {
+        return fault_set(&text->merge->fault, QRES_E_DATA,
+                         "its decimal mark is '%c', but earlier input has "
+                         "'%c'; convert the numbers to match",
+                         own.mark, kept->mark);
+    }
+    kept->mark = kept->mark != 0 ? kept->mark : own.mark;
+    if (kept->date_order == QRES_ORDER_NONE) {
+        kept->date_order = own.date_order;
+    }
+    return QRES_OK;
+}
+
 static int keep_file_settings(struct text_merge *text, size_t index,
                               const struct qres_file *file) {
     const struct printer *printer = &file->printer;
@@ -212,6 +225,7 @@ static int keep_file_settings(struct text_merge *text, size_t index,
 
     RETURN_IF_ERROR(locate_in_stage(text, file, places));
     RETURN_IF_ERROR(merge_note_input(text->merge, index, file, places));
+    RETURN_IF_ERROR(keep_dialect(text, file));
     for (uint32_t i = 0; printer->types != NULL && i < file->info.field_count;
          i++) {
         if (places[i] != COLUMN_NONE &&
@@ -251,7 +265,6 @@ static void declare_text_keys(struct text_merge *text) {
 
 static int keep_input_settings(struct text_merge *text) {
     struct merge_job *merge = text->merge;
-    const struct time_columns *own = &merge->first->printer.times;
     int result = index_stage_names(text);
 
     for (size_t i = 0; result == QRES_OK && i < merge->input_count; i++) {
@@ -267,16 +280,9 @@ static int keep_input_settings(struct text_merge *text) {
     RETURN_IF_ERROR(result);
     declare_text_keys(text);
     merge->blamed = merge->inputs[0].path;
-    RETURN_IF_ERROR(time_key_parse(&text->kept.time, &merge->first->time,
-                                   &text->groups.reader.schema,
-                                   text->groups.column_count, &merge->fault));
-    /* Only the other files of the directory show the order of day and month. */
-    if (own->other.count == 0 && merge_share_of(merge)->date_order != 0 &&
-        qres_date_order(own->key.format) != QRES_ORDER_NONE &&
-        time_key_same_columns(&own->key, &text->kept.time)) {
-        text->kept.time = own->key;
-    }
-    return QRES_OK;
+    return time_key_parse(&text->kept.time, &merge->first->time,
+                          &text->groups.reader.schema,
+                          text->groups.column_count, &merge->fault);
 }
 
 /* ---- keys of an update -------------------------------------------------- */
@@ -515,6 +521,7 @@ static int select_stage_rows(struct text_merge *text) {
     if (merge_needs_times(text->merge) && text->groups.index.rows != 0) {
         RETURN_IF_ERROR(time_columns_guess(&text->times, &text->groups,
                                            &text->kept.time, fault));
+        time_columns_impose(&text->times, text->kept.dialect.date_order);
         RETURN_IF_ERROR(
             time_columns_settle(&text->times, &text->groups, fault));
     }
@@ -625,7 +632,10 @@ static int pack_kept_notes(struct text_merge *text, struct qres_buffer *out) {
     const struct pack_kept *kept = &text->kept;
     struct qres_buffer *types = &text->unquoted;
     uint8_t time[TIME_NOTE_SIZE];
+    uint8_t dialect[DIALECT_NOTE_SIZE];
+    size_t size = table_dialect_pack(kept->dialect, dialect);
 
+    RETURN_IF_ERROR(size != 0 ? chunk_put_meta(out, dialect, size) : QRES_OK);
     if (kept->time.count != 0 || kept->time.format[0] != '\0') {
         RETURN_IF_ERROR(chunk_put_meta(
             out, time,

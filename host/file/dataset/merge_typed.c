@@ -271,11 +271,6 @@ static int read_typed_input(struct typed_merge *typed, typed_merge_step *step) {
     files_notify_lost_offsets(file, &merge->first->printer.typed.schema);
     /* A cell that a reader would report as null is kept here, or an error. */
     typed->file->options.notice = NULL;
-    if (typed->categories == NULL && file->printer.ambiguous[0].count != 0) {
-        RETURN_IF_ERROR(
-            merge_notice(merge, "ambiguous dates in %.200s were read as %s",
-                         file->name, file->printer.ambiguous[0].format));
-    }
     if (typed->categories == NULL) {
         RETURN_IF_ERROR(
             merge_note_input(merge, typed->input, file, typed->places));

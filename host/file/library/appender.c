@@ -106,6 +106,10 @@ static struct row_text waiting(const struct qres_appender *appender,
  */
 static const struct pack_job *checked_wish(struct qres_appender *appender) {
     appender->wish.checks_numbers = !appender->fits && !appender->is_pushed;
+    appender->scope.path = appender->path;
+    appender->wish.dialect = (struct dialect_source){
+        appender->wish.checks_numbers ? dialect_survey : NULL,
+        &appender->scope};
     return &appender->wish;
 }
 

@@ -6,6 +6,7 @@
 #ifndef QRES_HOST_FILE_LIBRARY_PRIVATE_H
 #define QRES_HOST_FILE_LIBRARY_PRIVATE_H
 
+#include "dialect_survey.h"
 #include "c_locale.h"
 #include "column_numbers.h"
 #include "compress_job.h"
@@ -106,6 +107,7 @@ struct qres_appender {
     char *time;
     char *time_format;
     uint64_t mode;
+    struct dialect_scope scope;
     struct pack_job wish;
     struct qres_threads *threads;
     bool has_level;             /* the plan names one */
@@ -188,6 +190,12 @@ int appender_settle(struct qres_appender *appender, uint64_t row_count,
 /* Puts the whole rows, or with `all` everything, into the file. */
 int appender_fold(struct qres_appender *appender, bool all,
                   struct fault *fault);
+
+/* ==== Files dates (files_dates.c) ========================================= */
+
+/* The `ask` of file->dialect. */
+uint8_t files_ask_dialect(void *file, enum dialect_question question,
+                          uint32_t header);
 
 /* ==== Files rows (files_rows.c) =========================================== */
 

@@ -16,6 +16,7 @@
 struct making {
     struct qres_file *from;
     struct compress_job job;
+    struct dialect_scope scope;
     struct output out;
     struct row_tail tail; /* that an old file of that name may have */
     struct pack_counts counts;
@@ -160,6 +161,21 @@ static int open_output(struct making *making, const char *to,
     return result;
 }
 
+static void find_scope(struct making *making,
+                       const struct qres_compression *how) {
+    const struct qres_file *from = making->from;
+    struct dialect_scope *scope = &making->scope;
+    bool is_local = from->options.bytes == NULL && from->options.read == NULL;
+
+    scope->input = is_local ? from->name : "";
+    scope->hints = (struct qres_text_hints){
+        .header = how->header != NULL ? how->header : from->hints.header,
+        .skip = how->skip != 0 ? how->skip : from->hints.skip,
+        .encoding = from->hints.encoding};
+    scope->has_all_inputs &= is_local;
+    making->job.pack.dialect = (struct dialect_source){dialect_survey, scope};
+}
+
 static int write_all(struct making *making, struct fault *fault) {
     struct qres_threads *threads = files_threads(making->from);
     int result;
@@ -198,37 +214,30 @@ static void tell(const struct making *making, struct qres_compressed *made) {
     }
 }
 
-static void warn_of_written_dates(const struct qres_file *from,
-                                  const char *to) {
-    char text[TIME_WARNING_SIZE];
-
-    if (from->options.notice != NULL &&
-        time_warning_of_file(to, &from->prior.prior, "time_format", text)) {
-        files_notice(from, text);
-    }
-}
-
-int qres_compress_file(const char *from, const char *to,
-                       const struct qres_compression *how,
-                       const struct qres_options *options,
-                       struct qres_compressed *made, struct qres_error *error) {
+static int compress_file(const char *from, struct dialect_scope scope,
+                         const struct qres_compression *how,
+                         const struct qres_options *options,
+                         struct qres_compressed *made,
+                         struct qres_error *error) {
     static const struct qres_compression usual;
-    struct making making = {.out = {.fd = -1}, .tail = {.fd = -1}};
+    struct making making = {
+        .scope = scope, .out = {.fd = -1}, .tail = {.fd = -1}};
+    const char *to = scope.path;
     struct fault fault = {0};
     struct files_locale locale;
 
     how = how != NULL ? how : &usual;
     files_enter(&locale);
     making.from = files_begin(from, options, &fault);
+    if (fault.result == QRES_OK) {
+        find_scope(&making, how);
+    }
     if (fault.result == QRES_OK && look(&making, how, &fault) == QRES_OK &&
         open_output(&making, to, how, &fault) == QRES_OK &&
         write_all(&making, &fault) == QRES_OK) {
         tell(&making, made);
         if (to != NULL && output_name_misleads(to, ".qres")) {
             files_notice(making.from, OUTPUT_NAME_WARNING);
-        }
-        if (NATIVE_ONLY(to != NULL && making.counts.has_short_dates)) {
-            warn_of_written_dates(making.from, to);
         }
         if (to != NULL && making.job.pack.column_types != NULL) {
             files_types_check(to, &making.from->options);
@@ -247,4 +256,22 @@ int qres_compress_file(const char *from, const char *to,
     (void)files_fail_at(making.from, &fault, error);
     qres_file_close(making.from);
     return fault.result;
+}
+
+int qres_compress_file(const char *from, const char *to,
+                       const struct qres_compression *how,
+                       const struct qres_options *options,
+                       struct qres_compressed *made, struct qres_error *error) {
+    return compress_file(from, (struct dialect_scope){.path = to}, how, options,
+                         made, error);
+}
+
+int files_compress_in_tree(const char *from, const char *to,
+                           const struct qres_compression *how,
+                           const struct qres_options *options,
+                           struct qres_compressed *made,
+                           struct qres_error *error) {
+    const struct dialect_scope scope = {.path = to, .has_all_inputs = true};
+
+    return compress_file(from, scope, how, options, made, error);
 }

@@ -1,160 +1,98 @@
 /*
- * files_dates.c: one date order for all the files of a table.
+ * files_dates.c: the dialect of an open file, and notices about its dates.
  *
  * Module: file/library. Rules: spec/inference.md.
  */
 #include "file_library_private.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include "files_dates.h"
+#include "directories.h"
 #include "native_only.h"
 #include "open_file.h"
 
-static void describe_file(const struct qres_file *file,
-                          const struct time_key *key,
-                          const struct qres_schema *schema,
-                          struct dated_file *out) {
-    size_t size = strlen(file->name);
-    size_t from = size >= sizeof out->name ? size + 1 - sizeof out->name : 0;
+/* NULL if the name is absolute already. */
+static char *make_absolute(const char *name) {
+    char *current =
+        platform_root_size(name) == 0 ? platform_current_directory() : NULL;
+    char *path = current != NULL ? path_join(current, name) : NULL;
 
-    memcpy(out->name, file->name + from, size - from + 1);
-    time_key_name(key, schema, out->column, sizeof out->column);
-    memcpy(out->format, key->format, sizeof out->format);
+    free(current);
+    return path;
 }
 
-static void warn_ambiguous(const struct dated_file *file, const char *format,
-                           const char *other, const char *option,
-                           struct qres_error *warning) {
-    char text[TIME_WARNING_SIZE];
-
-    time_warning_ambiguous(file->column, format, other, option, text);
-    (void)snprintf(warning->text, sizeof warning->text, "%s: %s", file->name,
-                   text);
+void files_use_directory(struct qres_file *file, struct dialect_memo *memo) {
+    /* The working directory may change; a dataset reads its files at once. */
+    file->absolute_path = memo == NULL ? make_absolute(file->name) : NULL;
+    file->scope = (struct dialect_scope){
+        .path = file->absolute_path != NULL ? file->absolute_path : file->name,
+        .hints = {.header = file->hints.header,
+                  .skip = file->hints.skip,
+                  .encoding = file->hints.encoding},
+        .memo = memo};
 }
 
-/* 06.11.2025 is read day first by convention, so it is not evidence. */
-static bool is_evidence(const char *format) {
-    return qres_date_order(format) != QRES_ORDER_NONE &&
-           strncmp(format, "%d.%m.%Y", strlen("%d.%m.%Y")) != 0;
-}
+uint8_t files_ask_dialect(void *context, enum dialect_question question,
+                          uint32_t header) {
+    struct qres_file *file = context;
+    struct dialect_scope scope = file->scope;
+    uint8_t answer = 0;
 
-static bool add_times(struct files_dates *dates, const struct dated_file *own,
-                      const struct date_evidence *evidence) {
-    if (!date_evidence_judge(evidence).is_certain) {
-        if (dates->ambiguous.format[0] == '\0') {
-            dates->ambiguous = *own;
-        }
-        date_evidence_merge(&dates->evidence, evidence);
-        return true;
+    if (NATIVE_ONLY(scope.path != NULL)) {
+        char *absolute = make_absolute(scope.path);
+
+        scope.path = absolute != NULL ? absolute : scope.path;
+        answer = dialect_survey(&scope, question, header);
+        free(absolute);
     }
-    if (dates->certain.format[0] == '\0') {
-        dates->certain = *own;
-    } else if (dates->contrary.format[0] == '\0' &&
-               qres_date_order(own->format) !=
-                   qres_date_order(dates->certain.format)) {
-        dates->contrary = *own;
+    if (answer != 0) {
+        return answer;
+    }
+    return question == DIALECT_DATE_ORDER ? file->assumed.date_order
+                                          : file->assumed.mark;
+}
+
+/* Decimal points are the usual reading, unless commas compete with them. */
+static uint8_t find_mark_to_keep(const struct file_meanings *meanings) {
+    const struct qres_marks *marks = &meanings->known.marks;
+    bool is_needed = marks->commas || marks->separator == ';';
+
+    for (uint32_t i = 0; i < meanings->count; i++) {
+        const uint64_t *count = meanings->known.counts[i].count;
+
+        is_needed |= count[COUNT_COMMA_3] + count[COUNT_GROUPED] != 0;
+    }
+    return is_needed ? qres_marks_shown(marks) : 0;
+}
+
+static bool has_short_dates(const struct printer *printer) {
+    for (uint32_t i = 0; i < printer->column_count; i++) {
+        if (qres_date_order(printer->time_formats[i]) != QRES_ORDER_NONE) {
+            return true;
+        }
     }
     return false;
 }
 
-/* Whether the schema record already shows that there is no evidence. */
-static bool has_fixed_order(const struct qres_file *file,
-                            const struct table_groups *groups) {
-    struct schema_record record = {0};
-    bool is_fixed = file->time.columns == NULL &&
-                    schema_record_read(&record, &groups->in,
-                                       groups->column_count) == QRES_OK &&
-                    !is_evidence(record.times.key.format);
+struct table_dialect files_dialect(const struct qres_file *file) {
+    struct table_dialect dialect = {0};
+    struct table_groups groups;
+    struct date_spans spans;
 
-    schema_record_close(&record);
-    return is_fixed;
-}
+    if (table_groups_open(&groups, &file->qres, &file->prior.prior,
+                          &(struct fault){0}) == QRES_OK) {
+        uint8_t mark = find_mark_to_keep(&file->printer.meanings);
 
-bool files_dates_add(struct files_dates *dates, const struct qres_file *file) {
-    const struct printer *known = &file->printer;
-    struct table_groups groups = {0};
-    struct fault ignored = {0};
-    struct files_locale locale;
-    struct time_columns times;
-    struct dated_file own;
-    struct input in;
-    bool is_ambiguous = false;
-
-    /* Without a schema record, describing the file has found the evidence. */
-    if (NATIVE_ONLY(file->info.field_count != 0 &&
-                    known->source.kind == SOURCE_CSV &&
-                    date_evidence_find(&known->times.evidence,
-                                       &known->times.key) != NULL)) {
-        describe_file(file, &known->times.key, &known->reader.schema, &own);
-        return file->time.format == NULL && is_evidence(own.format) &&
-               add_times(dates, &own, &known->times.evidence);
-    }
-    files_enter(&locale);
-    if (file->time.format == NULL &&
-        files_input(file, true, &in, &ignored) == QRES_OK &&
-        table_groups_open(&groups, &in, &file->prior.prior, &ignored) ==
-            QRES_OK &&
-        !NATIVE_ONLY(has_fixed_order(file, &groups)) &&
-        time_columns_find(&times, &groups, &file->time, &ignored) == QRES_OK &&
-        is_evidence(times.key.format)) {
-        describe_file(file, &times.key, &groups.reader.schema, &own);
-        is_ambiguous = add_times(dates, &own, &times.evidence);
+        dialect = table_dialect_at(&groups.in, groups.index.dialect_offset);
+        dialect.mark = mark != 0 ? mark : dialect.mark;
+        if (has_short_dates(&file->printer)) {
+            dialect.date_order = time_columns_witness(&groups, &spans);
+        }
     }
     table_groups_close(&groups);
-    files_leave(&locale);
-    return is_ambiguous;
-}
-
-uint8_t files_dates_decide(const struct files_dates *dates, const char *option,
-                           struct qres_error *warning) {
-    const struct time_trial *readings = dates->evidence.readings;
-    struct date_verdict verdict = date_evidence_judge(&dates->evidence);
-
-    memset(warning, 0, sizeof *warning);
-    if (dates->contrary.format[0] != '\0') {
-        (void)snprintf(warning->text, sizeof warning->text,
-                       "%s: its dates are read as %s, but those of %s as %s; "
-                       "open such files separately, or set %s",
-                       dates->contrary.name, dates->contrary.format,
-                       dates->certain.name, dates->certain.format, option);
-        return QRES_ORDER_NONE;
-    }
-    if (dates->certain.format[0] != '\0' ||
-        dates->ambiguous.format[0] == '\0') {
-        return qres_date_order(dates->certain.format);
-    }
-    if (verdict.rival != QRES_ORDER_NONE) {
-        const struct time_key *key = &readings[verdict.order].key;
-        struct time_key other = *key;
-
-        (void)qres_date_reorder(other.format, verdict.rival);
-        warn_ambiguous(&dates->ambiguous, key->format, other.format, option,
-                       warning);
-    }
-    return verdict.order;
-}
-
-void files_dates_apply(struct qres_file *file, uint8_t order) {
-    QRES_ASSERT(!file->is_known);
-    file->time.date_order = order;
-}
-
-bool files_dates_warning(const struct qres_file *file, const char *option,
-                         struct qres_error *warning) {
-    const struct printer *printer = &file->printer;
-    const struct time_columns *times =
-        file->has_inferred_times ? &file->inferred_times : &printer->times;
-    struct dated_file own;
-
-    memset(warning, 0, sizeof *warning);
-    if (times->other.count == 0) {
-        return false;
-    }
-    describe_file(file, &times->key, &printer->reader.schema, &own);
-    warn_ambiguous(&own, own.format, times->other.format, option, warning);
-    return true;
+    return dialect;
 }
 
 static void notify_column(const struct qres_file *file,
@@ -175,13 +113,36 @@ static void notify_column(const struct qres_file *file,
     files_notice(file, text);
 }
 
+static void notify_open_mark(const struct qres_file *file,
+                             const struct printer *printer) {
+    const struct file_meanings *meanings = &file->printer.meanings;
+    char text[TIME_WARNING_SIZE];
+
+    for (uint32_t i = 0; i < meanings->count; i++) {
+        const struct qres_meaning *meaning = &meanings->known.of[i];
+
+        if (meaning->kind == QRES_MEANING_TEXT && !meaning->is_declared &&
+            printer->positions[i] != UINT32_MAX &&
+            meanings->known.counts[i].count[COUNT_COMMA] == 0 &&
+            file_meanings_is_open(meanings, i)) {
+            (void)snprintf(text, sizeof text,
+                           "column \"%.60s\" is text, because its decimal mark "
+                           "is ambiguous; choose real for decimals or integer "
+                           "for thousands with --column-types",
+                           file->fields[i].name);
+            files_notice_options(file, text);
+            return;
+        }
+    }
+}
+
 void files_dates_notify(const struct qres_file *file,
                         const struct printer *printer) {
     const struct printer *known = &file->printer;
 
-    /* A time range reports the rows that it would select differently. */
-    if (printer->counts->doubtful_rows == 0) {
+    if (!time_columns_are_ambiguous(&known->times)) {
         notify_column(file, printer, &known->times.key, &known->times.other);
     }
     notify_column(file, printer, &known->ambiguous[0], &known->ambiguous[1]);
+    notify_open_mark(file, printer);
 }

@@ -307,7 +307,8 @@ static int take_group(struct walk *walk, const struct file_chunk *chunk,
     return QRES_OK;
 }
 
-static int take_chunks(struct walk *walk, struct fault *fault) {
+static int take_chunks(struct walk *walk, const struct qres_prior *prior,
+                       struct fault *fault) {
     struct file_reader *reader = &walk->reader;
     struct file_chunk chunk;
     uint64_t readable = 0; /* to the end of the last whole chunk */
@@ -332,6 +333,10 @@ static int take_chunks(struct walk *walk, struct fault *fault) {
         }
     } while (result == QRES_OK && chunk.view.type != 0);
     file_meanings_decide(&walk->meanings);
+    if (result == QRES_OK && walk->in.can_seek) {
+        result = file_meanings_settle(&walk->meanings, &walk->in, prior, false,
+                                      fault);
+    }
     walk->known->is_complete = reader->is_complete && result == QRES_OK;
     walk->known->size = walk->in.can_seek ? walk->in.size : readable;
     return result == QRES_OK && !reader->is_complete
@@ -365,9 +370,11 @@ static int check_time_columns(struct walk *walk, struct table_groups *groups,
         if (result == QRES_OK &&
             time_columns_need_format(file_meanings_of(&walk->meanings, i),
                                      &groups->table.group.column[i].shape) &&
-            (times->key.count == 0 || times->key.columns[0] != i)) {
+            (times->key.count == 0 || times->key.columns[0] != i ||
+             time_columns_are_ambiguous(times))) {
             result = time_columns_format(&own, times, groups, i, true, fault);
-            walk->own->stored.items[i].has_no_format = own.key.count == 0;
+            walk->own->stored.items[i].has_no_format =
+                own.key.count == 0 || time_columns_are_ambiguous(&own);
         }
     }
     return result;
@@ -415,8 +422,10 @@ static int find_times(struct walk *walk, const struct qres_file *file,
                      : find_text_times(walk, file, &span, fault);
 
     if (result == QRES_OK && span.known != 0) {
-        write_time(&times->key, &span.first, own->first_time);
-        write_time(&times->key, &span.last, own->last_time);
+        if (!time_columns_are_ambiguous(times)) {
+            write_time(&times->key, &span.first, own->first_time);
+            write_time(&times->key, &span.last, own->last_time);
+        }
         walk->known->times = times->key.columns;
         walk->known->time_count = times->key.count;
         walk->known->time_format = times->key.format;
@@ -553,7 +562,7 @@ static void read_details(const struct qres_file *file,
             file_reader_open(&walk.reader, &walk.in, &file->prior.prior, fault);
     }
     if (result == QRES_OK) {
-        result = take_chunks(&walk, fault);
+        result = take_chunks(&walk, &file->prior.prior, fault);
     }
     if (NATIVE_ONLY(result == QRES_OK && file->hints.column_types != NULL)) {
         result = walk.kind != SOURCE_CSV

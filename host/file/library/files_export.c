@@ -60,20 +60,6 @@ static int export_original(struct export *export,
     return result;
 }
 
-void files_say_times(const struct qres_file *file,
-                     const struct qres_counts *counts) {
-    char text[400];
-
-    if (counts->doubtful_rows != 0) {
-        (void)snprintf(text, sizeof text,
-                       "ambiguous timestamps in column \"%s\": parsed as %s, "
-                       "but %s would select different rows; set time_format",
-                       counts->time_name, counts->time_format,
-                       counts->other_format);
-        files_notice(file, text);
-    }
-}
-
 static void pass_notice(const void *file, const char *text) {
     files_notice(file, text);
 }
@@ -100,7 +86,6 @@ static void say_left_out(const struct qres_file *file,
     files_say_omitted(file, counts);
     say_count(file, counts->text_columns,
               "text columns omitted from the array");
-    files_say_times(file, counts);
 }
 
 /* ---- rows --------------------------------------------------------------- */
@@ -198,12 +183,10 @@ static int write_batches(struct export *export,
     writer.count = rows->columns.count;
     writer.is_array = rows->printer.typed.is_array;
     writer.counts = &rows->counts;
-    rows->counts.doubtful_times =
-        rows->printer.times.other.count != 0 &&
-        rows->printer.is_chosen[rows->printer.times.key.columns[0]];
     result = format_write_table(&writer, pass_batches, export);
     if (result == QRES_OK) {
         files_say_cells(export->file, &rows->unconverted, "written as null");
+        files_dates_notify(export->file, &rows->printer);
     }
     *counts = rows->counts;
     format_close(&writer);

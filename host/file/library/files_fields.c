@@ -202,17 +202,39 @@ static bool lacks_formats(const struct printer *printer) {
     return false;
 }
 
+static int keep_ambiguous_text(struct printer *printer, uint32_t index,
+                               const struct time_columns *own,
+                               struct fault *fault) {
+    struct qres_meaning *meaning = &printer->meanings.known.of[index];
+
+    if (NATIVE_ONLY(meaning->is_declared &&
+                    printer->job->column_types != NULL)) {
+        return time_columns_require(own, fault);
+    }
+    *meaning =
+        (struct qres_meaning){.kind = QRES_MEANING_TEXT, .is_declared = true};
+    if (printer->ambiguous[0].count == 0) {
+        printer->ambiguous[0] = own->key;
+        printer->ambiguous[1] = own->other;
+    }
+    return QRES_OK;
+}
+
 static int find_lacking_formats(struct printer *printer,
                                 struct table_groups *groups,
                                 struct fault *fault) {
-    int result = QRES_OK;
+    for (uint32_t i = 0; i < printer->column_count; i++) {
+        struct time_columns own;
 
-    for (uint32_t i = 0; i < printer->column_count && result == QRES_OK; i++) {
         if (lacks_format(printer, i)) {
-            result = selection_find_format(printer, groups, i, true, fault);
+            RETURN_IF_ERROR(
+                selection_find_format(printer, groups, i, true, &own, fault));
+            RETURN_IF_ERROR(time_columns_are_ambiguous(&own)
+                                ? keep_ambiguous_text(printer, i, &own, fault)
+                                : QRES_OK);
         }
     }
-    return result;
+    return QRES_OK;
 }
 
 /* Whether inference has read every row, and met no zone and no far year. */

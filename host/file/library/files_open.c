@@ -462,6 +462,7 @@ int files_input(const struct qres_file *file, bool whole, struct input *in,
     }
     self->is_spent = !self->qres.can_seek;
     *in = self->qres;
+    in->dialect = &file->dialect;
     platform_mutex_unlock(&self->lock);
     return result;
 }
@@ -479,6 +480,7 @@ static int look(struct qres_file *file, struct fault *fault) {
         result = keep_whole(file, fault);
     }
     if (result == QRES_OK) {
+        file->qres.dialect = &file->dialect;
         file->has_printer = true;
         result = printer_open(&file->printer, &file->job, &file->counts, fault);
     }
@@ -571,6 +573,7 @@ static struct qres_file *make(const char *path,
     atomic_init(&file->users, 1);
     platform_mutex_init(&file->lock);
     file->self = file;
+    file->dialect = (struct dialect_source){files_ask_dialect, file};
     file->in.fd = -1;
     file->qres.fd = -1;
     file->kept.fd = -1;
@@ -646,6 +649,10 @@ static int find_member_reader(struct qres_file *file,
     return fault->result;
 }
 
+static bool is_local(const struct qres_file *file) {
+    return file->options.bytes == NULL && file->options.read == NULL;
+}
+
 struct qres_file *files_open_member(const char *path,
                                     const struct qres_options *options,
                                     const struct files_access *access,
@@ -665,6 +672,9 @@ struct qres_file *files_open_member(const char *path,
         input_memory(&made->in, NULL, 0);
         free(made->loaded);
         made->loaded = NULL;
+    }
+    if (fault->result == QRES_OK && access->memo != NULL && is_local(made)) {
+        files_use_directory(made, access->memo);
     }
     return made;
 }
@@ -689,6 +699,9 @@ struct qres_file *files_open(const char *path,
 
     if (fault->result == QRES_OK) {
         (void)find_reader(made, NULL, fault);
+    }
+    if (NATIVE_ONLY(fault->result == QRES_OK && is_local(made))) {
+        files_use_directory(made, NULL);
     }
     return made;
 }
@@ -752,6 +765,7 @@ void qres_file_close(struct qres_file *file) {
     free(file->fields);
     free(file->types);
     free(file->name);
+    free(file->absolute_path);
     free(file->time_texts[0]);
     free(file->time_texts[1]);
     files_hints_free(&file->hints);

@@ -10,7 +10,6 @@
 #include <string.h>
 
 #include "file_library_private.h"
-#include "files_dates.h"
 #include "files_rows.h"
 #include "native_only.h"
 #include "open_file.h"
@@ -128,7 +127,6 @@ int files_rows_next(struct qres_rows *rows) {
                      : files_skip_damage(rows->file, &rows->fault);
         if (result == QRES_OK && !rows->more && NATIVE_ONLY(!rows->is_export)) {
             files_say_omitted(rows->file, &rows->counts);
-            files_say_times(rows->file, &rows->counts);
             files_say_cells(rows->file, &rows->unconverted, "read as null");
             if (rows->as != QRES_AS_TEXT && rows->counts.rows != 0) {
                 files_dates_notify(rows->file, &rows->printer);

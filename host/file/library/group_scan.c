@@ -94,9 +94,8 @@ static void add_scan_counts(struct qres_counts *total,
     total->odd_rows += part->odd_rows;
     total->timeless_rows += part->timeless_rows;
     total->unread_rows += part->unread_rows;
-    total->doubtful_rows += part->doubtful_rows;
     total->text_cells += part->text_cells;
-    if (part->timeless_rows + part->unread_rows + part->doubtful_rows != 0) {
+    if (part->timeless_rows + part->unread_rows != 0) {
         memcpy(total->time_name, part->time_name, sizeof part->time_name);
         memcpy(total->time_format, part->time_format, sizeof part->time_format);
         memcpy(total->other_format, part->other_format,

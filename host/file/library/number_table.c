@@ -9,7 +9,6 @@
 #include <stdio.h>
 
 #include "base_collections.h"
-#include "files_dates.h"
 #include "files_rows.h"
 #include "native_only.h"
 #include "open_file.h"
@@ -100,7 +99,9 @@ int number_table_describe(struct number_table *table, enum time_need need,
         return QRES_OK;
     }
     table->key = find_time_key(table);
-    (void)files_dates_warning(file, "--time-format", &table->date_warning);
+    RETURN_IF_ERROR(time_columns_require(
+        file->has_inferred_times ? &file->inferred_times : &file->printer.times,
+        fault));
     if (table->key.count != 0 ||
         (need == TIMES_OPTIONAL && file->time.columns == NULL)) {
         return QRES_OK;

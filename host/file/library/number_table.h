@@ -44,7 +44,6 @@ struct number_table {
     uint32_t field_count;
     bool is_array;       /* made from raw samples or a .npy array of one type */
     struct time_key key; /* count 0: none; no format: a typed column */
-    struct qres_error date_warning; /* no text: the dates are not ambiguous */
     /* From number_table_load(); the counts also from number_table_times(): */
     struct qres_buffer *columns; /* [field_count]; empty unless loaded */
     size_t row_count;
@@ -55,7 +54,7 @@ enum time_need { TIMES_IGNORED, TIMES_OPTIONAL, TIMES_REQUIRED };
 /* Opens any input of qres_open(). "-" without `bytes` is standard input. */
 int number_table_open(struct number_table *table, const char *path,
                       const struct qres_options *options, struct fault *fault);
-/* Infers the columns. Files that share a date order get it before this. */
+/* Infers the columns. Refuses ambiguous dates, unless times are ignored. */
 int number_table_describe(struct number_table *table, enum time_need need,
                           struct fault *fault);
 /* The field with this name, or else this index; or NO_FIELD. */

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "c_locale.h"
+#include "dialect_survey.h"
 #include "fault.h"
 #include "output.h"
 #include "page_directory.h"
@@ -73,8 +74,12 @@ struct qres_file {
     char *time_texts[2];     /* copies of what the program said: */
     struct time_choice time;
     struct files_hints hints;
-    struct platform_mutex lock; /* of what follows, and of `qres` if a pipe */
-    bool is_foreign;            /* the input is not a .qres file */
+    struct dialect_source dialect; /* of `qres`; see files_use_directory */
+    struct dialect_scope scope;
+    char *absolute_path;          /* in `scope`; or NULL */
+    struct table_dialect assumed; /* if the directory does not decide */
+    struct platform_mutex lock;   /* of what follows, and of `qres` if a pipe */
+    bool is_foreign;              /* the input is not a .qres file */
     bool is_converted;
     bool has_inferred_times;
     bool keeps_timestamps; /* see files_types.c */
@@ -161,9 +166,6 @@ int files_check_end(const struct qres_file *file, struct fault *fault);
 /* files_text.c: notifies once per file of names that reading would refuse. */
 void files_check_encoding(const struct qres_file *file,
                           const struct table_encoding *encoding);
-/* files_export.c: what was chosen by time may lack rows that have none. */
-void files_say_times(const struct qres_file *file,
-                     const struct qres_counts *counts);
 /* One notice per column; see unconverted_report. */
 void files_say_cells(const struct qres_file *file, struct unconverted *cells,
                      const char *fate);
@@ -179,13 +181,24 @@ struct qres_file *files_begin(const char *path,
 struct qres_file *files_open(const char *path,
                              const struct qres_options *options,
                              struct fault *fault);
+/*
+ * files_dates.c. Lets the directory of a local file decide what the file leaves
+ * open, as files_open does. `memo` may be NULL.
+ */
+void files_use_directory(struct qres_file *file, struct dialect_memo *memo);
+/* After files_know: what a rewrite must store to keep its readings. */
+struct table_dialect files_dialect(const struct qres_file *file);
+/* Passes a notice if `printer` reads timestamps that have two readings. */
+void files_dates_notify(const struct qres_file *file,
+                        const struct printer *printer);
 /* How a dataset opens one of its files. */
 struct files_access {
     void *read_context;     /* replaces options->context for options->read */
     uint64_t load_size_max; /* a local file up to this is read whole */
     const struct header_cache *earlier; /* of the previous file; may be empty */
-    bool selects_types; /* hints may name columns of other files */
-    bool *used_types;   /* see column_types_select */
+    bool selects_types;        /* hints may name columns of other files */
+    bool *used_types;          /* see column_types_select */
+    struct dialect_memo *memo; /* NULL: its directory is not consulted */
 };
 struct qres_file *files_open_member(const char *path,
                                     const struct qres_options *options,

@@ -201,12 +201,6 @@ int schema_record_meanings(const struct schema_record *record,
                            const struct table_restorer *table, bool is_json,
                            struct file_meanings *meanings);
 
-/* ==== Time warning (time_warning.c) ======================================= */
-
-/* For `count` cells that are neither null nor timestamps. */
-void time_warning_invalid(const char *name, const char *format, uint64_t count,
-                          const char *option, char out[TIME_WARNING_SIZE]);
-
 /* ==== Row selection (printer.c) =========================================== */
 
 /* ---- its state ---------------------------------------------------------- */

@@ -528,6 +528,22 @@ int printer_find_types(struct printer *printer, struct fault *fault) {
                                     fault);
 }
 
+/* Earlier releases stored types that rest on the guessed decimal mark. */
+static bool stores_guessed_mark(const struct printer *printer) {
+    if (printer->job->column_types != NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; printer->types != NULL && i < printer->meanings.count;
+         i++) {
+        if (is_byte_in((uint8_t)printer->types[i], "ir") &&
+            file_meanings_is_open(&printer->meanings, i)) {
+            return true;
+        }
+    }
+    return printer->record.columns != NULL &&
+           printer->record.revision <= SCHEMA_RECORD_GUESSING;
+}
+
 static int find_meanings(struct printer *printer, struct fault *fault) {
     const struct print_job *job = printer->job;
     int result = QRES_OK;
@@ -543,6 +559,11 @@ static int find_meanings(struct printer *printer, struct fault *fault) {
                job->format != &csv_format) {
         result =
             file_meanings_read(&printer->meanings, job->in, job->prior, fault);
+    }
+    printer->meanings.known.is_json |= source_is_json(&printer->source);
+    if (result == QRES_OK) {
+        result = file_meanings_settle(&printer->meanings, job->in, job->prior,
+                                      stores_guessed_mark(printer), fault);
     }
     if (NATIVE_ONLY(printer->types != NULL)) {
         column_types_apply(printer->types, &printer->meanings);
@@ -605,7 +626,6 @@ void printer_close(struct printer *printer) {
     free(printer->mask);
     free(printer->time_formats);
     time_rows_close(&printer->filters[0].rows);
-    time_rows_close(&printer->filters[1].rows);
     time_rows_close(&printer->combined);
     if (NATIVE_ONLY(true)) {
         ARRAY_FREE(&printer->split.rows);

@@ -179,11 +179,11 @@ struct printer {
 
     uint64_t first_row;
     uint64_t end_row;
-    struct time_filter filters[2]; /* the second: where times are in doubt */
-    unsigned filter_count;         /* 0: no times asked for */
-    struct time_columns times;     /* of a table, if they were looked for */
-    struct time_key
-        ambiguous[2];          /* the first other such column: both readings */
+    struct time_filter filters[1];
+    unsigned filter_count;     /* 0: no times asked for */
+    struct time_columns times; /* of a table, if they were looked for */
+    /* Both readings of the first column that is text because it has two. */
+    struct time_key ambiguous[2];
     struct time_rows combined; /* open if selection_is_combined of a column */
     /* [column_count] for batches: how the column's times are read; or "" */
     char (*time_formats)[QRES_MOMENT_FORMAT_SIZE];
@@ -232,10 +232,13 @@ bool selection_has_place(const struct printer *printer,
 /* selection_times.c */
 /* Whether the recorded times apply: there are some, and no user override. */
 bool selection_has_recorded_times(const struct printer *printer);
-/* Sets the time format of a column that is not the key; see time_columns.h. */
+/*
+ * Sets the time format of a column that is not the key, unless `own` turns out
+ * to be ambiguous; see time_columns_format.
+ */
 int selection_find_format(struct printer *printer, struct table_groups *groups,
                           uint32_t column, bool skips_nulls,
-                          struct fault *fault);
+                          struct time_columns *own, struct fault *fault);
 /* Parses the value of --from or --to, unless it is NULL. */
 int selection_parse_bound(const char *option, const char *text,
                           const char *format, struct qres_moment *moment,

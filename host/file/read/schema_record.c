@@ -507,6 +507,7 @@ int schema_record_meanings(const struct schema_record *record,
     int result = qres_meanings_open(known, &table->dialect);
 
     QRES_ASSERT(table->dialect.columns == record->column_count);
+    known->marks.separator = table->dialect.separator;
     meanings->count = result == QRES_OK ? record->column_count : 0;
     known->has_null_words |= is_json;
     for (uint32_t i = 0; i < meanings->count; i++) {
@@ -525,6 +526,7 @@ int schema_record_meanings(const struct schema_record *record,
             name.text = qres_dialect_name(&table->dialect, i, &name.size);
         }
         qres_meaning_keep_values(&known->of[i], counts, name);
+        qres_meaning_counts_mark(counts, &known->marks);
     }
     return result;
 }

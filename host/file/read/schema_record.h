@@ -27,6 +27,8 @@
  * nor continued.
  */
 #define SCHEMA_RECORD_REVISION 4
+/* The last revision whose numbers are read even if their mark is a guess. */
+#define SCHEMA_RECORD_GUESSING 3
 
 struct recorded_column {
     struct qres_meaning meaning;

@@ -90,6 +90,9 @@ static int verify_record(struct schema_check *check,
     if (qres_cell_has(qres_buffer_view(&check->groups.table.dialect.head), 0)) {
         return result; /* the record's writer kept zero bytes in names */
     }
+    if (time_columns_are_ambiguous(recorded)) {
+        return result; /* readers do not use the guess */
+    }
     if (check->record.ignores_key) {
         check->groups.index.note_offset = 0;
     }

@@ -76,20 +76,25 @@ static int refuse(const struct printer *printer,
         column_name(&printer->reader.schema, times->looked_at, name));
 }
 
+static bool has_ambiguous_key(const struct printer *printer, uint32_t column) {
+    return time_columns_are_ambiguous(&printer->times) &&
+           printer->times.key.columns[0] == column;
+}
+
 int selection_find_format(struct printer *printer, struct table_groups *groups,
                           uint32_t column, bool skips_nulls,
-                          struct fault *fault) {
-    struct time_columns own;
-    int result = time_columns_format(&own, &printer->times, groups, column,
-                                     skips_nulls, fault);
-
-    memcpy(printer->time_formats[column], own.key.format,
-           sizeof own.key.format);
-    if (own.other.count != 0 && printer->ambiguous[0].count == 0) {
-        printer->ambiguous[0] = own.key;
-        printer->ambiguous[1] = own.other;
+                          struct time_columns *own, struct fault *fault) {
+    if (has_ambiguous_key(printer, column)) {
+        *own = printer->times;
+        return QRES_OK;
     }
-    return result;
+    RETURN_IF_ERROR(time_columns_format(own, &printer->times, groups, column,
+                                        skips_nulls, fault));
+    if (!time_columns_are_ambiguous(own)) {
+        memcpy(printer->time_formats[column], own->key.format,
+               sizeof own->key.format);
+    }
+    return QRES_OK;
 }
 
 /* The formats of all columns of times that go into an array. */
@@ -100,11 +105,13 @@ static int find_formats(struct printer *printer, struct table_groups *groups,
     for (uint32_t i = 0; i < printer->chosen_count && result == QRES_OK; i++) {
         uint32_t column = printer->chosen[i];
         uint8_t kind = printer->table.group.column[column].shape.kind;
+        struct time_columns own;
 
-        if (!time_columns_derive(times, column, kind,
+        if (!has_ambiguous_key(printer, column) &&
+            !time_columns_derive(times, column, kind,
                                  printer->time_formats[column])) {
-            result =
-                selection_find_format(printer, groups, column, false, fault);
+            result = selection_find_format(printer, groups, column, false, &own,
+                                           fault);
         }
     }
     return result;
@@ -119,7 +126,7 @@ bool selection_has_recorded_times(const struct printer *printer) {
 
     return printer->record.columns != NULL && !printer->record.ignores_key &&
            choice->columns == NULL && choice->format == NULL &&
-           choice->date_order == QRES_ORDER_NONE;
+           !time_columns_are_ambiguous(&printer->record.times);
 }
 
 static void take_recorded_times(struct printer *printer,
@@ -232,7 +239,8 @@ bool selection_is_combined(const struct printer *printer, uint32_t column) {
 
     return NATIVE_ONLY(printer->types != NULL) &&
            printer->types[column] == COLUMN_TYPE_TIMESTAMP && key->count > 1 &&
-           time_key_has(key, column);
+           time_key_has(key, column) &&
+           !time_columns_are_ambiguous(&printer->times);
 }
 
 static int open_combined(struct printer *printer) {
@@ -283,12 +291,11 @@ int selection_times(struct printer *printer, struct fault *fault) {
     if (may_combine) {
         RETURN_IF_ERROR(open_combined(printer));
     }
-    if (is_span) {
-        RETURN_IF_ERROR(add_filter(printer, &times->key, fault));
+    if (!is_span) {
+        return QRES_OK;
     }
-    return is_span && times->other.count != 0
-               ? add_filter(printer, &times->other, fault)
-               : QRES_OK;
+    RETURN_IF_ERROR(time_columns_require(times, fault));
+    return add_filter(printer, &times->key, fault);
 }
 
 int64_t selection_time_ns(const struct printer *printer, uint32_t index,
@@ -361,17 +368,14 @@ static int read_group_times(struct printer *printer) {
     return QRES_OK;
 }
 
-/* Returns an enum time_state. Reading 1 is the other order of day and month. */
-static inline uint8_t get_row_time(const struct printer *printer,
-                                   unsigned reading, uint32_t row,
+/* Returns an enum time_state. */
+static inline uint8_t get_row_time(const struct printer *printer, uint32_t row,
                                    struct qres_moment *moment) {
-    const struct time_rows *rows = &printer->filters[reading].rows;
+    const struct time_rows *rows = &printer->filters[0].rows;
 
     if (printer->source.kind == SOURCE_TYPED) {
         return typed_times_at(&printer->typed_times, &printer->typed,
-                              reading == 0 ? printer->times.key.format
-                                           : rows->key.format,
-                              row, moment);
+                              printer->times.key.format, row, moment);
     }
     *moment = rows->moments[row];
     return rows->states[row];
@@ -398,8 +402,6 @@ static int omit_timeless_row(struct printer *printer, uint32_t row,
 }
 
 int selection_rows_by_time(struct printer *printer) {
-    struct qres_counts *counts = printer->counts;
-
     RETURN_IF_ERROR(read_group_times(printer));
     for (uint32_t row = 0; row < printer->group_rows; row++) {
         struct qres_moment time;
@@ -408,20 +410,13 @@ int selection_rows_by_time(struct printer *printer) {
         if (printer->mask[row] == 0) {
             continue;
         }
-        state = get_row_time(printer, 0, row, &time);
+        state = get_row_time(printer, row, &time);
         if (state != TIME_KNOWN) {
             RETURN_IF_ERROR(omit_timeless_row(printer, row, state));
         }
         printer->mask[row] =
             state == TIME_KNOWN &&
             is_in_span(printer->job, &printer->filters[0], &time, &time);
-        if (printer->filter_count > 1) {
-            bool is_in =
-                get_row_time(printer, 1, row, &time) == TIME_KNOWN &&
-                is_in_span(printer->job, &printer->filters[1], &time, &time);
-
-            counts->doubtful_rows += is_in != printer->mask[row];
-        }
     }
     return QRES_OK;
 }
@@ -437,7 +432,7 @@ int selection_time_span(struct printer *printer, struct time_span *span) {
             struct qres_moment time;
 
             if (printer->mask[row] != 0 &&
-                get_row_time(printer, 0, row, &time) == TIME_KNOWN) {
+                get_row_time(printer, row, &time) == TIME_KNOWN) {
                 time_span_include(span, &time);
             }
         }
@@ -596,7 +591,7 @@ static int parse_group_times(struct printer *printer,
                         : QRES_OK);
     for (uint32_t row = 0; row < printer->group_rows; row++) {
         struct qres_moment time;
-        uint8_t state = get_row_time(printer, 0, row, &time);
+        uint8_t state = get_row_time(printer, row, &time);
 
         times->span.invalid += state == TIME_OTHER;
         if (state == TIME_KNOWN) {

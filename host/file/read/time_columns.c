@@ -12,7 +12,10 @@
 #include "fault.h"
 #include "meaning.h"
 #include "native_only.h"
+#include "table_dialect.h"
 #include "time_columns.h"
+
+#define DATE_SAMPLE_SIZE 64 /* bytes of a text page */
 
 /* ---- the verdict -------------------------------------------------------- */
 
@@ -44,6 +47,44 @@ void time_columns_follow(struct time_columns *times, uint8_t order) {
         times->evidence.hint = order;
         time_columns_conclude(times);
     }
+}
+
+void time_columns_impose(struct time_columns *times, uint8_t order) {
+    struct time_trial trial = times->evidence.readings[order];
+
+    if (order != QRES_ORDER_NONE && trial.known != 0 &&
+        qres_date_order(times->key.format) != QRES_ORDER_NONE &&
+        qres_date_is_usual((uint8_t)trial.key.format[2], order)) {
+        times->evidence = (struct date_evidence){.hint = order};
+        times->evidence.readings[order] = trial;
+        time_columns_conclude(times);
+    }
+}
+
+bool time_columns_are_ambiguous(const struct time_columns *times) {
+    return times->other.count != 0 && qres_date_order(times->other.format) !=
+                                          qres_date_order(times->key.format);
+}
+
+int time_columns_require(const struct time_columns *times,
+                         struct fault *fault) {
+    return time_columns_are_ambiguous(times)
+               ? fault_set(fault, QRES_E_ARG,
+                           "the timestamps match both '%s' and '%s'; specify "
+                           "--time-format",
+                           times->key.format, times->other.format)
+               : QRES_OK;
+}
+
+/* 06.11.2025 is read day first by convention, so it is not evidence. */
+uint8_t time_columns_order(const struct time_columns *times) {
+    const char *format = times->key.format;
+
+    return strncmp(format, "%d.%m.%Y", strlen("%d.%m.%Y")) != 0 &&
+                   !time_columns_are_ambiguous(times) &&
+                   date_evidence_judge(&times->evidence).is_certain
+               ? qres_date_order(format)
+               : QRES_ORDER_NONE;
 }
 
 /* ---- doubts ------------------------------------------------------------- */
@@ -96,6 +137,95 @@ int time_columns_settle(struct time_columns *times, struct table_groups *groups,
         }
     }
     return QRES_OK;
+}
+
+/* ---- the order of a table ----------------------------------------------- */
+
+static bool may_have_short_dates(const struct qres_table_column *column) {
+    const struct qres_shape *shape = &column->shape;
+    struct qres_cell sample = {column->text.data, column->text.size};
+    struct qres_short_date date;
+
+    if (shape->kind == QRES_SHAPE_TIME) {
+        return shape->layout.order > QRES_ORDER_YMD ||
+               strstr(shape->written, "%y") != NULL;
+    }
+    sample.size =
+        sample.size < DATE_SAMPLE_SIZE ? sample.size : DATE_SAMPLE_SIZE;
+    return shape->kind >= QRES_SHAPE_WORDS && qres_date_find(&sample, &date);
+}
+
+bool time_columns_may_lack_order(const struct qres_table_group *group) {
+    for (uint32_t i = 0; i < group->columns; i++) {
+        if (may_have_short_dates(&group->column[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static uint8_t read_stored_order(const struct table_groups *groups) {
+    return table_dialect_at(&groups->in, groups->index.dialect_offset)
+        .date_order;
+}
+
+/* By the row time, the stored chunk, and the other columns, in this order. */
+static uint8_t find_own_order(const struct time_columns *times,
+                              struct table_groups *groups) {
+    uint8_t order = time_columns_order(times);
+    struct fault ignored = {0}; /* reading the rows reports it */
+
+    order = order != QRES_ORDER_NONE ? order : read_stored_order(groups);
+    for (uint32_t i = 0; i < groups->column_count && order == QRES_ORDER_NONE;
+         i++) {
+        const struct qres_table_column column = {
+            .shape = groups->table.group.column[i].shape};
+        struct time_columns own;
+
+        if (!time_key_has(&times->key, i) && may_have_short_dates(&column) &&
+            time_columns_guess(&own, groups, &(struct time_key){{i}, 1, ""},
+                               &ignored) == QRES_OK &&
+            time_columns_settle(&own, groups, &ignored) == QRES_OK) {
+            order = time_columns_order(&own);
+        }
+    }
+    return order;
+}
+
+/* `times` is the row time, and may be `own`. */
+static void follow_table(struct time_columns *own,
+                         const struct time_columns *times,
+                         struct table_groups *groups) {
+    uint8_t order = time_columns_order(times);
+
+    if (order == QRES_ORDER_NONE && time_columns_are_ambiguous(own)) {
+        order = find_own_order(times, groups);
+        if (order == QRES_ORDER_NONE) {
+            order = table_dialect_ask(groups->in.dialect, DIALECT_DATE_ORDER,
+                                      &groups->table.dialect);
+        }
+    }
+    time_columns_follow(own, order);
+}
+
+uint8_t time_columns_witness(struct table_groups *groups,
+                             struct date_spans *spans) {
+    static const struct time_choice no_choice;
+    struct time_columns times;
+
+    memset(spans, 0, sizeof *spans);
+    if (groups->index.places.count == 0 ||
+        (groups->index.note_offset == 0 &&
+         read_stored_order(groups) != QRES_ORDER_NONE) ||
+        time_columns_find(&times, groups, &no_choice, &(struct fault){0}) !=
+            QRES_OK) {
+        return read_stored_order(groups);
+    }
+    if ((qres_moment_parts(times.key.format) &
+         (QRES_MOMENT_DAY | QRES_MOMENT_EPOCH)) != 0) {
+        date_spans_find(spans, &times.evidence);
+    }
+    return find_own_order(&times, groups);
 }
 
 /* ---- wishes ------------------------------------------------------------- */
@@ -165,9 +295,10 @@ int time_columns_find(struct time_columns *times, struct table_groups *groups,
         result = prefer_unix_times(times, &key, groups, fault);
     }
     if (result == QRES_OK) {
+        time_columns_impose(times, read_stored_order(groups));
         result = time_columns_settle(times, groups, fault);
+        follow_table(times, times, groups);
     }
-    time_columns_follow(times, choice->date_order);
     return result;
 }
 
@@ -273,7 +404,7 @@ int time_columns_format(struct time_columns *own,
     }
     if (result == QRES_OK) {
         result = time_columns_settle(own, groups, fault);
+        follow_table(own, times, groups);
     }
-    time_columns_follow(own, qres_date_order(times->key.format));
     return result;
 }

@@ -40,9 +40,8 @@ struct time_trial {
     uint64_t steady; /* intervals about as long as the one before */
     uint64_t swaps;  /* midnights at which the month changes, not the day */
     bool is_monthly; /* the first or last days of some months, nothing else */
-    bool has_am_pm;
-    bool has_zone; /* in any row */
-    bool is_cst;   /* all are in the zone CST, which may be in China */
+    bool has_zone;   /* in any row */
+    bool is_cst;     /* all are in the zone CST, which may be in China */
     struct time_piece unread; /* as in struct time_rows */
 };
 
@@ -75,6 +74,7 @@ struct date_verdict {
     uint8_t order;
     uint8_t rival;   /* also plausible, with other times; or QRES_ORDER_NONE */
     bool is_certain; /* the evidence is against every other order */
+    uint8_t orders;  /* that remain possible, a bit each */
     bool is_final;   /* further rows need not be examined */
 };
 
@@ -84,6 +84,24 @@ void date_evidence_merge(struct date_evidence *whole,
 /* The order that some rows suggest instead of the trial's; or none. */
 uint8_t date_evidence_swapped(const struct time_trial *trial);
 struct date_verdict date_evidence_judge(const struct date_evidence *evidence);
+
+/* The times of one file in each order that it allows. Zeroed: it has none. */
+struct date_spans {
+    uint8_t orders; /* a bit each */
+    struct date_span {
+        int64_t low;
+        int64_t high;
+        uint64_t gap; /* these three as in struct time_trial */
+        uint64_t long_gaps;
+        bool is_monthly;
+    } of[QRES_DATE_ORDER_COUNT];
+};
+
+/* Evident dates, such as 2025-06-11, have the same span in all orders. */
+void date_spans_find(struct date_spans *spans,
+                     const struct date_evidence *evidence);
+/* The only order that gives several files regular intervals; or none. */
+uint8_t date_spans_judge(const struct date_spans *files, size_t count);
 
 /* ==== Time columns (time_columns.c) ======================================= */
 
@@ -181,6 +199,22 @@ int time_columns_format(struct time_columns *own,
  */
 bool time_columns_need_format(const struct qres_meaning *meaning,
                               const struct qres_shape *shape);
+/* Whether the order of the dates is unknown, so that `key` is only a guess. */
+bool time_columns_are_ambiguous(const struct time_columns *times);
+/* Returns QRES_E_ARG, and names --time-format, if they are. */
+int time_columns_require(const struct time_columns *times, struct fault *fault);
+/* The order that the evidence proves, also for other dates; or none. */
+uint8_t time_columns_order(const struct time_columns *times);
+/* Whether a row group appears to have dates such as 06/11/25. Very cheap. */
+bool time_columns_may_lack_order(const struct qres_table_group *group);
+/*
+ * The order of dates that a file stores or proves, or that its dialect source
+ * gives to an ambiguous row time; or none. Then `spans` has the row times.
+ */
+uint8_t time_columns_witness(struct table_groups *groups,
+                             struct date_spans *spans);
+/* Gives dates the order that their file stores, whatever the rows suggest. */
+void time_columns_impose(struct time_columns *times, uint8_t order);
 /* Gives ambiguous dates this order if they fit it, and ends their ambiguity. */
 void time_columns_follow(struct time_columns *times, uint8_t order);
 
@@ -250,14 +284,5 @@ bool time_span_is_ordered(const struct qres_shape *shape, const char *format);
 void time_warning_ambiguous(const char *name, const char *format,
                             const char *other, const char *option,
                             char out[TIME_WARNING_SIZE]);
-
-/* Whether a row group appears to have dates such as 06/11/25. Very cheap. */
-bool time_warning_may_apply(const struct qres_table_group *group);
-/*
- * Examines a text table that was just written. Returns false if its timestamps
- * need no warning, or if the file cannot be read.
- */
-bool time_warning_of_file(const char *path, const struct qres_prior *prior,
-                          const char *option, char out[TIME_WARNING_SIZE]);
 
 #endif

@@ -116,9 +116,6 @@ static void note_texts(struct time_trial *trial, const struct time_rows *rows) {
     trial->fallbacks = rows->fallback_count;
     trial->unread = rows->unread;
     trial->is_cst = trial->is_cst && ends_in_cst(last);
-    trial->has_am_pm =
-        last->size <= TIME_CELL_MAX &&
-        qres_date_has_am_pm((struct qres_cell){last->text, last->size});
 }
 
 /* Adds the rows from `row` on while they rise by short steps in one zone. */
@@ -232,7 +229,6 @@ static void time_trial_merge(struct time_trial *whole,
     whole->falls += next->falls;
     whole->swaps += next->swaps;
     whole->is_monthly &= next->is_monthly;
-    whole->has_am_pm |= next->has_am_pm;
     whole->has_zone |= next->has_zone;
     whole->is_cst &= next->is_cst;
 }
@@ -331,9 +327,7 @@ static bool beats(const struct date_evidence *evidence, uint8_t a, uint8_t b) {
 }
 
 static uint8_t choose_order(const struct date_evidence *evidence) {
-    uint8_t best = evidence->readings[QRES_ORDER_MDY].has_am_pm
-                       ? QRES_ORDER_MDY
-                       : QRES_ORDER_DMY;
+    uint8_t best = QRES_ORDER_DMY;
 
     for (unsigned i = 0; i < QRES_DATE_ORDER_COUNT; i++) {
         if (qres_date_orders[i] != best &&
@@ -357,13 +351,14 @@ uint8_t date_evidence_swapped(const struct time_trial *trial) {
 }
 
 struct date_verdict date_evidence_judge(const struct date_evidence *evidence) {
-    struct date_verdict verdict = {choose_order(evidence), QRES_ORDER_NONE,
-                                   true, true};
+    struct date_verdict verdict = {
+        .order = choose_order(evidence), .is_certain = true, .is_final = true};
     const struct time_trial *best = &evidence->readings[verdict.order];
     bool is_long =
         (uint64_t)best->high - (uint64_t)best->low >= FINAL_SPAN_NS &&
         best->long_gaps == 0;
 
+    verdict.orders = (uint8_t)(1u << verdict.order);
     for (unsigned i = QRES_DATE_ORDER_COUNT; i-- > 1;) {
         uint8_t order = qres_date_orders[i];
         const struct time_trial *other = &evidence->readings[order];
@@ -373,6 +368,7 @@ struct date_verdict date_evidence_judge(const struct date_evidence *evidence) {
         }
         if (!beats(evidence, verdict.order, order)) {
             verdict.is_certain = verdict.is_final = false;
+            verdict.orders |= (uint8_t)(1u << order);
             verdict.rival = other->sum != best->sum ? order : verdict.rival;
         } else if (!excludes(evidence, verdict.order, order)) {
             verdict.is_final = verdict.is_final && is_long;
@@ -383,4 +379,70 @@ struct date_verdict date_evidence_judge(const struct date_evidence *evidence) {
         verdict.rival = date_evidence_swapped(best);
     }
     return verdict;
+}
+
+/* ---- several files ------------------------------------------------------ */
+
+void date_spans_find(struct date_spans *spans,
+                     const struct date_evidence *evidence) {
+    struct date_verdict verdict = date_evidence_judge(evidence);
+
+    memset(spans, 0, sizeof *spans);
+    for (unsigned i = 1; i < QRES_DATE_ORDER_COUNT; i++) {
+        uint8_t order = qres_date_orders[i];
+        const struct time_trial *trial =
+            &evidence->readings[verdict.is_certain ? verdict.order : order];
+
+        if (trial->known != 0 &&
+            (verdict.is_certain || (verdict.orders >> order & 1) != 0)) {
+            spans->orders |= (uint8_t)(1u << order);
+            spans->of[order] =
+                (struct date_span){trial->low, trial->high, trial->gap,
+                                   trial->long_gaps, trial->is_monthly};
+        }
+    }
+}
+
+static int compare_spans(const void *a, const void *b) {
+    return compare_i64s(&((const struct date_span *)a)->low,
+                        &((const struct date_span *)b)->low);
+}
+
+/* Only the intervals are set. One long gap more is no evidence. */
+static struct time_trial join_spans(struct date_span *spans, size_t count) {
+    struct time_trial whole = {.is_monthly = true, .long_gaps = 1};
+
+    qsort(spans, count, sizeof *spans, compare_spans);
+    whole.high = spans[0].low;
+    for (size_t i = 0; i < count; i++) {
+        add_gap(&whole, whole.high, spans[i].low);
+        whole.high = spans[i].high > whole.high ? spans[i].high : whole.high;
+        whole.gap = spans[i].gap > whole.gap ? spans[i].gap : whole.gap;
+        whole.long_gaps += spans[i].long_gaps;
+        whole.is_monthly &= spans[i].is_monthly;
+    }
+    return whole;
+}
+
+uint8_t date_spans_judge(const struct date_spans *files, size_t count) {
+    struct date_span *spans = count > 1 ? malloc(count * sizeof *spans) : NULL;
+    struct date_evidence whole = {0};
+    unsigned orders = spans != NULL ? UINT8_MAX : 0;
+    struct date_verdict verdict;
+
+    for (size_t i = 0; i < count; i++) {
+        orders &= files[i].orders;
+    }
+    for (unsigned order = 0; order < QRES_DATE_ORDER_COUNT; order++) {
+        if ((orders >> order & 1) != 0) {
+            for (size_t i = 0; i < count; i++) {
+                spans[i] = files[i].of[order];
+            }
+            whole.readings[order] = join_spans(spans, count);
+            whole.readings[order].known = 1;
+        }
+    }
+    free(spans);
+    verdict = date_evidence_judge(&whole);
+    return orders != 0 && verdict.is_certain ? verdict.order : QRES_ORDER_NONE;
 }

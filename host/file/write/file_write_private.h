@@ -372,7 +372,17 @@ struct schema_builder {
     struct table_groups groups;   /* owns nothing */
     struct column_guess *guesses; /* [columns] */
     struct group_spool spool;     /* open if a time format is ambiguous */
+    struct table_dialect dialect; /* that the file stores */
+    bool is_settled;
 };
+
+/*
+ * After the last row group, adds to builder->dialect what `source` knows of
+ * open columns. `types` are those that the user declared, or NULL.
+ */
+void schema_builder_settle(struct schema_builder *builder,
+                           const struct dialect_source *source,
+                           const char *types);
 
 /*
  * Starts with the first row group of a new file. `names` has the column names,

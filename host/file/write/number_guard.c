@@ -1,5 +1,5 @@
 /*
- * number_guard.c: compares the units and decimal marks of old and new rows.
+ * number_guard.c: compares the units and dialects of old and new rows.
  *
  * Module: file/write.
  */
@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "fault.h"
+#include "file_meanings.h"
 #include "native_only.h"
 #include "number_text.h"
 #include "packer.h"
@@ -53,6 +54,30 @@ static int sample_groups(struct qres_meanings *meanings,
     return result;
 }
 
+/* The new rows must not change how the stored ones are read. */
+static void pin_dialect(struct number_guard *guard, const struct pack_job *job,
+                        struct table_groups *groups) {
+    struct table_dialect stored =
+        table_dialect_at(&groups->in, groups->index.dialect_offset);
+    uint8_t mark = file_meanings_ask_mark(&guard->old, &job->dialect);
+    struct table_dialect known = stored;
+    struct date_spans spans;
+
+    if (mark == '.' || mark == ',') {
+        known.mark = guard->old.marks.known = mark;
+        qres_meanings_decide(&guard->old);
+    }
+    groups->in.dialect = &job->dialect;
+    if (job->time.format == NULL &&
+        time_columns_may_lack_order(&groups->table.group)) {
+        known.date_order = guard->date_order =
+            time_columns_witness(groups, &spans);
+    }
+    if (known.mark != stored.mark || known.date_order != stored.date_order) {
+        guard->pinned = known;
+    }
+}
+
 static int sample_file(struct number_guard *guard, const struct pack_job *job) {
     struct fault ignored = {0};
     struct table_groups groups;
@@ -60,7 +85,12 @@ static int sample_file(struct number_guard *guard, const struct pack_job *job) {
         table_groups_open(&groups, job->tail->file, &job->prior, &ignored);
 
     if (result == QRES_OK) {
+        guard->old.marks.known =
+            table_dialect_at(&groups.in, groups.index.dialect_offset).mark;
         result = sample_groups(&guard->old, &groups);
+    }
+    if (result == QRES_OK && job->dialect.ask != NULL) {
+        pin_dialect(guard, job, &groups);
     }
     table_groups_close(&groups);
     return result == QRES_E_MEMORY ? result : QRES_OK;
@@ -83,6 +113,8 @@ static uint8_t mark_of_column(const struct qres_meanings *meanings,
     const uint64_t *count = meanings->counts[column].count;
 
     if (!has_numbers(&meanings->of[column]) ||
+        qres_meaning_counts_doubt(&meanings->counts[column],
+                                  &meanings->marks) == QRES_MARK_OPEN ||
         count[COUNT_POINT] + count[COUNT_COMMA] + count[COUNT_POINT_3] +
                 count[COUNT_COMMA_3] ==
             0) {
@@ -114,7 +146,9 @@ int number_guard_open(struct number_guard *guard, const struct pack_job *job,
         has_points = has_points || mark_of_column(&guard->old, i) == '.';
         has_commas = has_commas || mark_of_column(&guard->old, i) == ',';
     }
-    guard->mark = has_points == has_commas ? 0 : has_commas ? ',' : '.';
+    guard->mark = has_points == has_commas ? guard->old.marks.known
+                  : has_commas             ? ','
+                                           : '.';
     return QRES_OK;
 }
 
@@ -146,7 +180,7 @@ static bool has_other_mark(const struct number_guard *guard, uint32_t column,
         return true;
     }
     /* 25.212 may be thousands, if anything shows that they are separated. */
-    if (added[doubtful] <= same ||
+    if (added[doubtful] <= same || guard->old.marks.known != 0 ||
         old[doubtful] + old[COUNT_GROUPED] + added[COUNT_GROUPED] != 0) {
         return false;
     }
@@ -209,7 +243,39 @@ static int check_column(const struct number_guard *guard, uint32_t column,
                      name, marks[!comma], marks[comma]);
 }
 
+/* Intervals alone do not count: in the other order, months look like days. */
+static int check_dates(const struct number_guard *guard,
+                       const struct qres_schema *names,
+                       const struct qres_table_group *group,
+                       struct fault *fault) {
+    uint8_t order = guard->date_order;
+    struct table_groups groups = {0};
+    struct time_columns times;
+
+    if (order == QRES_ORDER_NONE) {
+        return QRES_OK;
+    }
+    table_groups_borrow(&groups, guard->old.dialect, names, group);
+    RETURN_IF_ERROR(
+        time_columns_guess(&times, &groups, &(struct time_key){0}, fault));
+    if (time_columns_order(&times) == QRES_ORDER_NONE ||
+        time_columns_order(&times) == order ||
+        (times.evidence.readings[order].known ==
+             times.evidence.readings[time_columns_order(&times)].known &&
+         date_evidence_swapped(&times.evidence.readings[order]) ==
+             QRES_ORDER_NONE)) {
+        return QRES_OK;
+    }
+    return fault_set(fault, QRES_E_DATA,
+                     "its dates have the order %s, but the existing file has "
+                     "%s; convert them, or specify --time-format if the file "
+                     "was misread",
+                     qres_date_order_name(time_columns_order(&times)),
+                     qres_date_order_name(order));
+}
+
 int number_guard_check(struct number_guard *guard,
+                       const struct qres_schema *names,
                        const struct qres_table_group *group,
                        struct fault *fault) {
     struct qres_meanings *added = &guard->added;
@@ -218,6 +284,7 @@ int number_guard_check(struct number_guard *guard,
     if (!NATIVE_ONLY(added->counts != NULL)) {
         return QRES_OK;
     }
+    RETURN_IF_ERROR(check_dates(guard, names, group, fault));
     memset(added->counts, 0, group->columns * sizeof *added->counts);
     qres_meanings_choose(added, group);
     /* The shape does not tell 0.212, a sure decimal point, from 25.212. */

@@ -16,6 +16,7 @@
 #include "page_directory.h"
 #include "progress.h"
 #include "source_format.h"
+#include "table_dialect.h"
 #include "table_batch.h"
 #include "time_check.h"
 #include "typed_page.h"
@@ -84,9 +85,10 @@ typedef int pack_convert(void *converter, struct pack_counts *counts, void *out,
 
 /* What a text table keeps from the files that it is rewritten from. */
 struct pack_kept {
-    struct time_key time;         /* instead of the job's `time`; or zeroed */
-    bool is_time_inferred;        /* see time_note_pack */
-    const char *types;            /* letters of column_types.c; or NULL */
+    struct time_key time;  /* instead of the job's `time`; or zeroed */
+    bool is_time_inferred; /* see time_note_pack */
+    const char *types;     /* letters of column_types.c; or NULL */
+    struct table_dialect dialect;
     struct qres_cell fields_note; /* payload of that META chunk; or empty */
 };
 
@@ -132,6 +134,7 @@ struct pack_job {
     struct bound_choice choice;    /* zeroed: without loss */
     struct time_choice time;       /* of a table, to be remembered; or zeroed */
     const char *column_types;      /* likewise; see column_types.c. Or NULL */
+    struct dialect_source dialect; /* zeroed: what is open stays so */
     struct qres_prior prior;       /* zeroed: the shipped one */
     uint16_t format;               /* as that of struct qres_encoder_config */
     /* Bytes of text from which a new table gets a schema record; 0: the
@@ -172,7 +175,6 @@ struct pack_counts {
     uint64_t repeated; /* rows up to the last that was in the file before */
     struct bound_names rounded; /* columns of a text table */
     struct bound_names spared;  /* left exact because they were not named */
-    bool has_short_dates;       /* see time_warning_may_apply */
     uint64_t misplaced; /* rows below a header row that could not be matched */
     uint64_t ragged; /* rows with other cell counts, stored as malformed rows */
     /* Two names in different header rows that may be one column; or "". */
@@ -222,7 +224,6 @@ void packer_close(struct packer *packer);
 /*
  * Puts the schema record for all row groups of a text table, which may still
  * lack its END, into an empty buffer. It stays empty if there can be no record.
- * Unless `is_required`, ambiguous dates also prevent one.
  */
 void schema_builder_rebuild(const struct input *in, bool is_required,
                             struct qres_buffer *out);
@@ -251,7 +252,7 @@ struct json_columns {
 /* ==== Number guard (number_guard.c) ======================================= */
 
 /*
- * Refuses appended rows with another unit or decimal mark. The rows are
+ * Refuses appended rows with another unit or dialect. The rows are
  * compared with the first and the last row groups of the file, so that an
  * append does not read all of it.
  */
@@ -261,10 +262,13 @@ struct number_guard {
     struct qres_meanings old;   /* of the file */
     struct qres_meanings added; /* of one new row group */
     uint8_t mark; /* of all columns that have decimals; 0: none or several */
+    uint8_t date_order; /* of the file, unless the append names a format */
+    struct table_dialect pinned; /* that the append must store; or zeroed */
 };
 
 /* Returns QRES_E_DATA, with the reason in `fault`, if the rows do not fit. */
 int number_guard_check(struct number_guard *guard,
+                       const struct qres_schema *names,
                        const struct qres_table_group *group,
                        struct fault *fault);
 void number_guard_close(struct number_guard *guard);

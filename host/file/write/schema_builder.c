@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "fault.h"
+#include "file_meanings.h"
 
 struct column_guess {
     struct time_columns times; /* if the format does not follow from the key */
@@ -56,7 +57,11 @@ static int find_column_formats(struct schema_builder *builder, bool settles) {
         record->has_state = record->has_state && !own->is_open;
         record->times.has_tabs |= own->has_tabs;
         if (settles) {
-            time_columns_follow(own, qres_date_order(record->times.key.format));
+            uint8_t order = time_columns_order(&record->times);
+
+            time_columns_follow(own, order != QRES_ORDER_NONE
+                                         ? order
+                                         : builder->dialect.date_order);
         }
         memcpy(format, own->key.format, sizeof own->key.format);
     }
@@ -128,15 +133,51 @@ static int extend_spans(struct schema_builder *builder,
     return result;
 }
 
-static int settle_times(struct schema_builder *builder) {
+static bool has_ambiguous_column(const struct schema_builder *builder) {
+    for (uint32_t i = 0;
+         builder->guesses != NULL && i < builder->record.column_count; i++) {
+        if (time_columns_are_ambiguous(&builder->guesses[i].times)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* 03/03/2025 needs no order, but appended rows and later files will. */
+static bool lacks_order(const struct schema_builder *builder) {
+    const struct time_columns *times = &builder->record.times;
+
+    return !date_evidence_judge(&times->evidence).is_certain ||
+           (time_columns_order(times) == QRES_ORDER_NONE &&
+            has_ambiguous_column(builder));
+}
+
+static int settle_formats(struct schema_builder *builder) {
+    time_columns_impose(&builder->record.times, builder->dialect.date_order);
+    RETURN_IF_ERROR(time_columns_settle(&builder->record.times,
+                                        &builder->groups, &(struct fault){0}));
+    return find_column_formats(builder, true);
+}
+
+static int settle_times(struct schema_builder *builder,
+                        const struct dialect_source *source) {
     struct table_groups *groups = &builder->groups;
     struct fault ignored = {0};
     int result;
 
     group_spool_attach(&builder->spool, groups);
-    result = time_columns_settle(&builder->record.times, groups, &ignored);
-    if (result == QRES_OK) {
-        result = find_column_formats(builder, true);
+    result = settle_formats(builder);
+    if (result == QRES_OK && builder->dialect.date_order == QRES_ORDER_NONE &&
+        lacks_order(builder)) {
+        const struct date_evidence *evidence = &builder->record.times.evidence;
+        struct date_verdict verdict = date_evidence_judge(evidence);
+        uint8_t order = table_dialect_ask(source, DIALECT_DATE_ORDER,
+                                          builder->meanings.dialect);
+
+        if (verdict.is_certain || (verdict.orders >> order & 1) != 0) {
+            builder->dialect.date_order = order;
+            result = settle_formats(builder);
+        }
     }
     for (size_t i = 0; result == QRES_OK && i < groups->index.places.count;
          i++) {
@@ -219,26 +260,52 @@ void schema_builder_add(struct schema_builder *builder,
     close_on_error(builder, result);
 }
 
-/* A record tells only of the key that its dates are ambiguous. */
-static bool has_ambiguous_column(const struct schema_builder *builder) {
-    for (uint32_t i = 0; i < builder->record.column_count; i++) {
-        if (builder->guesses[i].times.other.count != 0) {
-            return true;
+/* The mark that makes 1.020 the declared type; or 0. */
+static uint8_t find_declared_mark(const struct qres_meanings *meanings,
+                                  const char *types) {
+    for (uint32_t i = 0; types != NULL && types[i] != '\0'; i++) {
+        const uint64_t *count = meanings->counts[i].count;
+
+        if (is_byte_in((uint8_t)types[i], "ir") && count[COUNT_COMMA] == 0 &&
+            qres_meaning_counts_doubt(&meanings->counts[i], &meanings->marks) ==
+                QRES_MARK_OPEN) {
+            return (count[COUNT_COMMA_3] != 0) == (types[i] == COLUMN_TYPE_REAL)
+                       ? ','
+                       : '.';
         }
     }
-    return false;
+    return 0;
+}
+
+void schema_builder_settle(struct schema_builder *builder,
+                           const struct dialect_source *source,
+                           const char *types) {
+    struct qres_meanings *meanings = &builder->meanings;
+    uint8_t mark;
+
+    if (builder->record.columns == NULL || builder->is_settled) {
+        return;
+    }
+    builder->is_settled = true;
+    qres_meanings_decide(meanings);
+    mark = builder->dialect.mark != 0 ? builder->dialect.mark
+                                      : find_declared_mark(meanings, types);
+    mark = mark != 0 ? mark : file_meanings_ask_mark(meanings, source);
+    builder->dialect.mark = mark != DIALECT_DISPUTED ? mark : 0;
+    if (!builder->record.has_state) {
+        close_on_error(builder, settle_times(builder, source));
+    }
 }
 
 void schema_builder_finish(struct schema_builder *builder, bool is_required,
                            struct qres_buffer *out) {
     struct schema_record *record = &builder->record;
 
-    if (record->columns == NULL ||
-        (!record->has_state && settle_times(builder) != QRES_OK) ||
-        (!is_required && has_ambiguous_column(builder))) {
+    schema_builder_settle(builder, NULL, NULL);
+    /* A record tells only of the key that its dates are ambiguous. */
+    if (record->columns == NULL || has_ambiguous_column(builder)) {
         return;
     }
-    qres_meanings_decide(&builder->meanings);
     for (uint32_t i = 0; i < record->column_count; i++) {
         struct recorded_column *column = &record->columns[i];
 
@@ -292,6 +359,7 @@ static int rebuild_record(struct schema_builder *builder,
     schema_builder_begin(builder, &groups->table.dialect,
                          &groups->reader.schema, &given, &groups->table.group);
     builder->record.ignores_key = ignores_key;
+    builder->dialect = table_dialect_at(in, groups->index.dialect_offset);
     builder->record.has_types = groups->index.types_offset != 0;
     builder->meanings.is_json |= source_is_json(&source);
     schema_builder_add(builder, &groups->table.group);

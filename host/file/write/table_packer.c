@@ -25,6 +25,8 @@
  * memory of a large one would take longer than encoding it.
  */
 #define QUICK_TEXT_ROWS 4096
+/* Fewer numbers may be stored as words. */
+#define FEW_ROWS 64
 
 struct table_packer {
     const struct pack_job *job;
@@ -43,6 +45,7 @@ struct table_packer {
     struct table_check check;
     struct rewritten_input text; /* as the source reads it */
     struct schema_builder schema;
+    char *types;               /* that the user declared; or NULL */
     struct time_key times;     /* to store in a note */
     struct time_trials trials; /* on the first row group */
     char time_warning[TIME_DOUBT_SIZE];
@@ -492,16 +495,10 @@ static int put_types_note(struct table_packer *table, const char *types) {
 
 /* Like the timestamp columns. Without a row group, they are only checked. */
 static int store_types(struct table_packer *table, bool has_rows) {
-    char *types = NULL;
-    int result = column_types_parse(&types, &table->names.schema,
-                                    table->dialect->columns,
-                                    table->job->column_types, table->fault);
-
-    if (result == QRES_OK && has_rows) {
-        result = put_types_note(table, types);
-    }
-    free(types);
-    return result;
+    RETURN_IF_ERROR(column_types_parse(&table->types, &table->names.schema,
+                                       table->dialect->columns,
+                                       table->job->column_types, table->fault));
+    return has_rows ? put_types_note(table, table->types) : QRES_OK;
 }
 
 static int store_kept_notes(struct table_packer *table) {
@@ -526,7 +523,23 @@ static uint64_t record_text_min(const struct pack_job *job) {
     return job->record_min != 0 ? job->record_min : SCHEMA_RECORD_TEXT_MIN;
 }
 
-/* False if the input is already known to be too small for a record. */
+/* Whether a row group has numbers such as 1.020, or any with a comma. */
+static bool may_lack_mark(const struct qres_table_group *group) {
+    for (uint32_t i = 0; i < group->columns; i++) {
+        const struct qres_shape *shape = &group->column[i].shape;
+
+        if (shape->comma || shape->prefix.size != 0 ||
+            (shape->kind >= QRES_SHAPE_WORDS && group->rows < FEW_ROWS) ||
+            (shape->kind == QRES_SHAPE_DECIMAL &&
+             (shape->scale == 3 || shape->least == 3))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* False if the input is already known to be too small for a record,
+ * and needs no dialect either. */
 static bool may_need_record(const struct table_packer *table,
                             const struct qres_table_group *first) {
     const struct pack_job *job = table->job;
@@ -534,6 +547,9 @@ static bool may_need_record(const struct table_packer *table,
         job->record_min != 0 ? job->record_min : SCHEMA_RECORD_SIZE_MIN;
 
     return table->counts->bytes >= least ||
+           NATIVE_ONLY(
+               job->dialect.ask != NULL &&
+               (may_lack_mark(first) || time_columns_may_lack_order(first))) ||
            (first->rows == group_rows(table) &&
             (!job->in->can_seek || job->in->size >= least));
 }
@@ -620,14 +636,26 @@ static int check_row_times(struct table_packer *table,
     return QRES_OK;
 }
 
+static int store_dialect(struct table_packer *table) {
+    const struct pack_job *job = table->job;
+    struct table_dialect *dialect = &table->schema.dialect;
+    uint8_t note[DIALECT_NOTE_SIZE];
+    size_t size;
+
+    *dialect = job->kept != NULL ? job->kept->dialect : table->guard.pinned;
+    if (job->tail == NULL && job->dialect.ask != NULL) {
+        schema_builder_settle(&table->schema, &job->dialect, table->types);
+    }
+    size = table_dialect_pack(*dialect, note);
+    return size != 0 ? put_note(table, note, size) : QRES_OK;
+}
+
 static int finish_table(struct table_packer *table) {
     bool is_required = table->job->tail != NULL ||
                        table->counts->bytes >= record_text_min(table->job);
-    int result = packer_flush(&table->packer, table->fault);
 
-    if (result != QRES_OK) {
-        return result;
-    }
+    RETURN_IF_ERROR(packer_flush(&table->packer, table->fault));
+    RETURN_IF_ERROR(NATIVE_ONLY(true) ? store_dialect(table) : QRES_OK);
     bound_table_list(&table->bound, table->counts);
     memcpy(table->counts->time_warning, table->time_warning,
            sizeof table->time_warning);
@@ -741,7 +769,8 @@ static int settle_group(struct table_packer *table,
 /* With the side data of settle_group. */
 static int code_group(struct table_packer *table,
                       const struct qres_table_group *group) {
-    int result = number_guard_check(&table->guard, group, table->fault);
+    int result = number_guard_check(&table->guard, &table->names.schema, group,
+                                    table->fault);
 
     for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {
         result = put_column(table, i, group);
@@ -755,7 +784,6 @@ static int code_group(struct table_packer *table,
     }
     if (result == QRES_OK) {
         table->counts->rows += group->rows;
-        table->counts->has_short_dates |= time_warning_may_apply(group);
         result = packer_drain(&table->packer, table->fault);
     }
     return result;
@@ -950,5 +978,6 @@ int pack_table(const struct pack_job *job, struct pack_counts *counts,
     qres_buffer_free(&table.head);
     qres_buffer_free(&table.side);
     free(table.columns);
+    free(table.types);
     return result;
 }

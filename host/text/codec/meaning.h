@@ -111,13 +111,31 @@ struct qres_meaning_counts {
     uint64_t names;
 };
 
+/* The marks of the whole table, where a column's own leave it open. */
+struct qres_marks {
+    uint8_t separator;
+    bool points; /* a column surely has decimal points */
+    bool commas;
+    bool flags;    /* one has "85,1", which may be a value and its quality */
+    uint8_t known; /* the decimal mark by other evidence than cells; or 0 */
+};
+
+/* How far the decimal mark of a column is a guess. */
+enum qres_mark_doubt {
+    QRES_MARK_SURE,
+    QRES_MARK_USUAL, /* it holds unless similar tables have the other one */
+    QRES_MARK_OPEN
+};
+
 struct qres_meanings {
     const struct qres_dialect *dialect;
     struct qres_meaning_counts *counts; /* [dialect->columns] */
     struct qres_meaning *of;            /* [dialect->columns] */
     bool *wanted;                       /* [dialect->columns] */
     bool is_json;     /* set after opening: a quoted cell is never a number */
-    bool is_lossless; /* a writer has not rounded the numbers of its text */
+    bool is_thorough; /* tells 0.212 from 25.212 even without decimal commas */
+    struct qres_marks marks; /* qres_meanings_decide keeps only `known` */
+    bool is_lossless;    /* a writer has not rounded the numbers of its text */
     bool has_null_words; /* in text too, a bare word such as null is null */
 };
 
@@ -139,6 +157,8 @@ QRES_MUST_CHECK int qres_meanings_take(struct qres_meanings *meanings,
                                        const struct qres_table_group *group);
 /* Puts what follows from all that was taken into `of`. */
 void qres_meanings_decide(struct qres_meanings *meanings);
+/* After that, the greatest doubt of any column. */
+enum qres_mark_doubt qres_meanings_doubt(const struct qres_meanings *meanings);
 void qres_meanings_close(struct qres_meanings *meanings);
 
 /* Whether a cell is a date or a time, and how it is written. */
@@ -180,13 +200,6 @@ enum qres_meaning_count {
 };
 _Static_assert(COUNT_GROUPED + 1 == QRES_MEANING_COUNT_MAX, "see meaning.h");
 
-/* The marks of the whole table, where a column's own leave it open. */
-struct qres_marks {
-    uint8_t separator;
-    bool points; /* a column surely has decimal points */
-    bool commas;
-};
-
 /* `weight` cells that are alike. */
 void qres_meaning_count_cell(struct qres_meaning_counts *counts,
                              struct qres_cell cell, uint64_t weight);
@@ -195,6 +208,11 @@ bool qres_meaning_counts_are_settled(const struct qres_meaning_counts *counts);
 /* Adds what a column tells of the marks of the table. */
 void qres_meaning_counts_mark(const struct qres_meaning_counts *counts,
                               struct qres_marks *marks);
+/* The decimal mark of the table; 0: it has none, or both. */
+uint8_t qres_marks_shown(const struct qres_marks *marks);
+enum qres_mark_doubt
+qres_meaning_counts_doubt(const struct qres_meaning_counts *counts,
+                          const struct qres_marks *marks);
 void qres_meaning_counts_decide(const struct qres_meaning_counts *counts,
                                 const struct qres_marks *marks,
                                 struct qres_meaning *meaning);

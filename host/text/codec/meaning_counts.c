@@ -199,16 +199,6 @@ static unsigned choose_of(const struct qres_meaning_counts *counts,
                                         : 0;
 }
 
-void qres_meaning_counts_mark(const struct qres_meaning_counts *counts,
-                              struct qres_marks *marks) {
-    unsigned mark = choose_of(counts, COUNT_POINT, COUNT_COMMA);
-
-    if (!is_common(counts, COUNT_OTHER)) {
-        marks->points = marks->points || mark == 1;
-        marks->commas = marks->commas || mark == 2;
-    }
-}
-
 /* "85,1" in a table cut by commas may be a value and its quality. */
 static bool has_flags(const struct qres_meaning_counts *counts) {
     unsigned tails = 0;
@@ -218,6 +208,61 @@ static bool has_flags(const struct qres_meaning_counts *counts) {
     }
     return is_common(counts, COUNT_PADDED) ||
            (is_common(counts, COUNT_COMMA_1) && tails < TAILS_MIN);
+}
+
+static bool may_have_flags(const struct qres_meaning_counts *counts,
+                           const struct qres_marks *marks) {
+    return marks->separator == ',' && marks->known != ',' &&
+           choose_of(counts, COUNT_POINT, COUNT_COMMA) == 2 &&
+           has_flags(counts);
+}
+
+void qres_meaning_counts_mark(const struct qres_meaning_counts *counts,
+                              struct qres_marks *marks) {
+    unsigned mark = choose_of(counts, COUNT_POINT, COUNT_COMMA);
+    /* 950 beside "1,900" */
+    bool has_thousands = mark == 0 && marks->separator == ',' &&
+                         counts->count[COUNT_COMMA_3] != 0 &&
+                         counts->count[COUNT_HUNDREDS] != 0;
+
+    if (is_common(counts, COUNT_OTHER)) {
+        return;
+    }
+    marks->points |= mark == 1 || has_thousands;
+    if (may_have_flags(counts, marks)) {
+        marks->flags = true;
+    } else {
+        marks->commas |= mark == 2;
+    }
+}
+
+uint8_t qres_marks_shown(const struct qres_marks *marks) {
+    if (marks->points == marks->commas) {
+        return 0;
+    }
+    return marks->commas ? ',' : '.';
+}
+
+enum qres_mark_doubt
+qres_meaning_counts_doubt(const struct qres_meaning_counts *counts,
+                          const struct qres_marks *marks) {
+    bool by_semicolons = marks->separator == ';';
+
+    if (marks->points || marks->commas || is_common(counts, COUNT_OTHER) ||
+        counts->count[COUNT_STRING] != 0) {
+        return QRES_MARK_SURE;
+    }
+    if (may_have_flags(counts, marks)) {
+        return QRES_MARK_OPEN;
+    }
+    switch (choose_of(counts, COUNT_POINT_3, COUNT_COMMA_3)) {
+    case 1:
+        return by_semicolons || marks->flags ? QRES_MARK_OPEN : QRES_MARK_USUAL;
+    case 2:
+        return by_semicolons ? QRES_MARK_USUAL : QRES_MARK_OPEN;
+    default:
+        return QRES_MARK_SURE;
+    }
 }
 
 /* Whether the decimal mark is a comma; false if that is doubtful. */
@@ -231,7 +276,7 @@ static bool settle_marks(const struct qres_meaning_counts *counts,
         return true;
     case 2:
         *comma = true;
-        return !by_commas || !has_flags(counts);
+        return !may_have_flags(counts, marks);
     case 3:
         return false;
     default:
@@ -239,14 +284,13 @@ static bool settle_marks(const struct qres_meaning_counts *counts,
     }
     switch (choose_of(counts, COUNT_POINT_3, COUNT_COMMA_3)) {
     case 1:
-        *comma = !by_commas && marks->commas;
+        *comma = marks->commas && !(by_commas && marks->points);
         /* Between semicolons, 950 and 1.020 may well be close. */
         return *comma ? !marks->points
                       : marks->points || marks->separator != ';' ||
                             !is_common(counts, COUNT_HUNDREDS);
     case 2:
-        *comma = !by_commas && !marks->points &&
-                 (marks->commas || marks->separator == ';');
+        *comma = !marks->points && (marks->commas || marks->separator == ';');
         return *comma || (!marks->commas && (by_commas || marks->points));
     case 3:
         return false;

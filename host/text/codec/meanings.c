@@ -24,7 +24,7 @@ int qres_meanings_open(struct qres_meanings *meanings,
                        const struct qres_dialect *dialect) {
     size_t room = (size_t)dialect->columns + 1;
 
-    meanings->is_lossless = false;
+    memset(meanings, 0, sizeof *meanings);
     meanings->dialect = dialect;
     meanings->is_json = dialect->quotes_strings;
     meanings->has_null_words = dialect->quotes_strings;
@@ -569,7 +569,7 @@ static int note_column(struct qres_meanings *meanings,
 
 void qres_meanings_choose(struct qres_meanings *meanings,
                           const struct qres_table_group *group) {
-    bool commas = false;
+    bool commas = meanings->is_thorough;
 
     for (uint32_t i = 0; i < group->columns; i++) {
         commas = commas || group->column[i].shape.comma;
@@ -578,7 +578,8 @@ void qres_meanings_choose(struct qres_meanings *meanings,
         meanings->wanted[i] =
             is_wanted(&meanings->counts[i], &group->column[i].shape, commas) ||
             (meanings->dialect->separator == ';' &&
-             group->column[i].shape.scale == 3 &&
+             (group->column[i].shape.scale == 3 ||
+              group->column[i].shape.least == 3) &&
              group->column[i].shape.kind == QRES_SHAPE_DECIMAL &&
              meanings->counts[i].count[COUNT_POINT] == 0);
     }
@@ -685,12 +686,18 @@ static bool ends_in_unit(const uint8_t *name, size_t size, uint8_t unit) {
 
 void qres_meanings_decide(struct qres_meanings *meanings) {
     const struct qres_dialect *dialect = meanings->dialect;
-    struct qres_marks marks = {dialect->separator, false, false};
+    struct qres_marks marks = {.separator = dialect->separator,
+                               .known = meanings->marks.known};
     bool has_time = false;
 
     for (uint32_t i = 0; i < dialect->columns; i++) {
         qres_meaning_counts_mark(&meanings->counts[i], &marks);
     }
+    if (marks.known != 0 && qres_marks_shown(&marks) == 0) {
+        marks.commas = marks.known == ',';
+        marks.points = !marks.commas;
+    }
+    meanings->marks = marks;
     for (uint32_t i = 0; i < dialect->columns; i++) {
         size_t size;
         const uint8_t *name = qres_dialect_name(dialect, i, &size);
@@ -721,4 +728,17 @@ void qres_meanings_decide(struct qres_meanings *meanings) {
         qres_meaning_keep_values(&meanings->of[i], &meanings->counts[i],
                                  counts_of(meanings, i)->name);
     }
+}
+
+enum qres_mark_doubt qres_meanings_doubt(const struct qres_meanings *meanings) {
+    enum qres_mark_doubt worst = QRES_MARK_SURE;
+
+    for (uint32_t i = 0; i < meanings->dialect->columns && !meanings->is_json;
+         i++) {
+        enum qres_mark_doubt own =
+            qres_meaning_counts_doubt(&meanings->counts[i], &meanings->marks);
+
+        worst = own > worst ? own : worst;
+    }
+    return worst;
 }
