@@ -427,15 +427,14 @@ def test_unix_times_under_another_name_stay_numbers(tmp_path):
     frame_of(reception=SECONDS).to_csv(tmp_path / "a.csv", index=False)
     check(tmp_path / "a.csv")
     assert qres.open(tmp_path / "a.csv")["reception"].tolist() == SECONDS.tolist()
-    frame_of(timeK=SECONDS - 946684800).to_csv(tmp_path / "b.csv", index=False)
-    assert "timestamp column" in refusal(selected, tmp_path / "b.csv",
-                                         stop="2026-01-01")
+    path = tmp_path / "b.csv"
+    frame_of(timeK=SECONDS - 946684800).to_csv(path, index=False)
+    assert "timestamp column" in refusal(selected, path, stop="2026-01-01")
 
 
 def test_midnight_that_ends_its_date(tmp_path):
     ends = QUARTERS.shift(1)
     layouts = {"one": {"time": DAY.strftime("%F ") + ends.strftime("%R")},
-               "parsed": {"time": DAY + (ends - ends.normalize())},
                "two": {"Date": DAY.strftime("%d.%m.%Y"), "Time": ends.strftime("%R")},
                "typed": {"Date": DAY.date, "Time": ends.time}}
     for name, columns in layouts.items():
@@ -448,6 +447,15 @@ def test_midnight_that_ends_its_date(tmp_path):
                 command("verify", path)
                 assert deleted(path, **NIGHT) == 24, path
                 assert 287 in qres.open(path).read()["v"], path
+
+
+def test_typed_timestamps_are_not_moved(tmp_path):
+    ends, path = QUARTERS.shift(1), tmp_path / "a.qres"
+    with noticed("%L"):
+        qres.write(path, pd.DataFrame({"time": DAY + (ends - ends.normalize())}))
+    assert "%L" in refusal(selected, path, **NIGHT)
+    table = qres.open(path, time="time", time_format="%FT%T%L")
+    assert np.array_equal(table.timestamps(), ends)
 
 
 def test_midnight_after_irregular_rows_is_refused(tmp_path):

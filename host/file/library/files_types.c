@@ -52,10 +52,11 @@ void files_types_find_clock(struct qres_file *file, uint32_t index,
     bool is_duration =
         span == NULL || span->last.clock_ns >= CLOCK_DAY_NS ||
         (is_stored_time && strpbrk(shape->written, "ED") != NULL);
-    /* 36:30:00 fits no format, but is a duration. */
-    bool has_strays = qres_meaning_counts_non_times(
-                          &file->printer.meanings.known.counts[index]) != 0 &&
-                      files_types_lose_times(file, index, span);
+    /* 36:30:00 and an appended 13:30:00 fit no format, but can be read. */
+    bool has_strays =
+        (qres_meaning_counts_non_times(&file->printer.meanings.known.counts[index]) != 0 ||
+         (!is_duration && strcmp(file->printer.time_formats[index], "%H:%M:%S") == 0)) &&
+        files_types_lose_times(file, index, span);
 
     span = span != NULL ? span : &unknown;
     /* The type of a time of day cannot hold an offset either. */

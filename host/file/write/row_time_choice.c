@@ -447,6 +447,7 @@ int row_time_complete(const struct batch_schema *schema,
                                      .now_s = wall_clock_s()};
     struct time_columns times = {.key = *key};
     struct time_verdict verdict;
+    struct time_key own;
 
     if (qres_moment_is_extended(key->format) || !time_check_may_apply(&cells)) {
         return QRES_OK;
@@ -457,10 +458,16 @@ int row_time_complete(const struct batch_schema *schema,
     } else {
         RETURN_IF_ERROR(guess_from_choice_sample(&sample, &times));
     }
+    own = times.key;
     if (time_check_improve(&cells, &times.key, is_given, &verdict) ||
         time_check_pin_hours(&cells, &times.key)) {
-        *key = times.key;
-        time_key_loosen(key);
+        if (times.key.count == 1 &&
+            batch_is_time(schema->fields[own.columns[0]].kind)) {
+            time_check(&cells, &own, &verdict); /* typed values are not moved */
+        } else {
+            *key = times.key;
+            time_key_loosen(key);
+        }
     }
     time_verdict_warning(&verdict, warning);
     return QRES_OK;
