@@ -101,12 +101,10 @@ def test_zone_names(tmp_path):
     assert "CST" in notice and "time_format" in notice
 
 
-def test_invalid_cell_is_reported(tmp_path):
+def test_invalid_cell_makes_text(tmp_path):
     cells = list(hours("2025-06-13", 48).strftime("%m/%d/%Y %H:%M"))
     cells[40] = "14/06/2025 16:00"
-    values, [notice] = read(write(tmp_path / "a.csv", cells))
-    assert [i for i, value in enumerate(values) if value is pd.NaT] == [40]
-    assert "time" in notice and cells[40] in notice
+    assert read(write(tmp_path / "a.csv", cells)) == (cells, [])
 
 
 def test_column_that_begins_in_a_later_row_group(tmp_path):

@@ -50,16 +50,13 @@ def test_time_option_makes_timestamps(tmp_path):
     assert first == np.datetime64(1_500_000_000, "s")
 
 
-def test_guessed_unix_times_are_reported(tmp_path):
+def test_guessed_unix_times_stay_numbers(tmp_path):
     path = tmp_path / "a.csv"
     rows = "".join(f"{1_500_000_000 + 117 * i + i % 5},{i}\n" for i in range(48))
-    for top, options, count in [("E1,v\n", {}, 1), ("E1,v\n", {"time": "E1"}, 0),
-                                ("ts,v\n", {}, 0), ("", {}, 0)]:
+    for top, options, kind in [("E1,v\n", {}, "i"), ("E1,v\n", {"time": "E1"}, "M"),
+                               ("ts,v\n", {}, "M"), ("", {}, "M")]:
         path.write_text(top + rows)
-        with warnings.catch_warnings(record=True) as caught:
-            warnings.simplefilter("always", qres.Notice)
-            assert qres.open(path, **options).to_pandas().dtypes.iloc[0].kind == "M"
-        assert ["may be a counter" in str(w.message) for w in caught] == [True] * count
+        assert qres.open(path, **options).to_pandas().dtypes.iloc[0].kind == kind
 
 
 def test_possible_thousands_are_text(tmp_path):

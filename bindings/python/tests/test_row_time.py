@@ -449,6 +449,15 @@ def test_midnight_that_ends_its_date(tmp_path):
                 assert 287 in qres.open(path).read()["v"], path
 
 
+def test_cst_refuses_a_bound_with_an_offset(tmp_path):
+    path = tmp_path / "a.csv"
+    frame_of(time=TIMES.strftime("%F %T CST")).to_csv(path, index=False)
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")
+        assert "China" in refusal(selected, path, start="2025-06-14T00:00Z")
+        assert selected(path, start="2025-06-14") == 24
+
+
 def test_typed_timestamps_are_not_moved(tmp_path):
     ends, path = QUARTERS.shift(1), tmp_path / "a.qres"
     with noticed("%L"):

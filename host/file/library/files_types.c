@@ -54,8 +54,10 @@ void files_types_find_clock(struct qres_file *file, uint32_t index,
         (is_stored_time && strpbrk(shape->written, "ED") != NULL);
     /* 36:30:00 and an appended 13:30:00 fit no format, but can be read. */
     bool has_strays =
-        (qres_meaning_counts_non_times(&file->printer.meanings.known.counts[index]) != 0 ||
-         (!is_duration && strcmp(file->printer.time_formats[index], "%H:%M:%S") == 0)) &&
+        (qres_meaning_counts_non_times(
+             &file->printer.meanings.known.counts[index]) != 0 ||
+         (!is_duration &&
+          strcmp(file->printer.time_formats[index], "%H:%M:%S") == 0)) &&
         files_types_lose_times(file, index, span);
 
     span = span != NULL ? span : &unknown;

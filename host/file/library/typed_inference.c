@@ -7,6 +7,7 @@
  * detector of text tables.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "open_file.h"
 #include "row_time_choice.h"
@@ -46,7 +47,10 @@ static int infer_from_sample(const struct qres_file *file,
 
     if (typed_is_date_and_clock(schema, given)) {
         times->key = (struct time_key){
-            {given->columns[0], given->columns[1]}, 2, "%Y-%m-%d %H:%M:%S"};
+            {given->columns[0], given->columns[1]}, 2, "%Y-%m-%d %H:%M:%S%L"};
+        if (strstr(given->format, "%L") == NULL) {
+            *strrchr(times->key.format, '%') = '\0';
+        }
         return QRES_OK;
     }
     for (uint32_t i = 0; i < rows.column_count; i++) {

@@ -499,6 +499,15 @@ int selection_check_range(const struct printer *printer, struct fault *fault) {
     const struct time_trial *trial =
         date_evidence_find(&printer->times.evidence, &printer->times.key);
 
+    if (strstr(printer->times.other.format, TIME_CST_SUFFIX) != NULL &&
+        (printer->filters[0].from.has_zone ||
+         printer->filters[0].to.has_zone)) {
+        return fault_set(fault, QRES_E_ARG,
+                         "CST may be -06:00 or China's +08:00; give the range "
+                         "without an offset, or confirm -06:00 with "
+                         "--time-format '%s'",
+                         printer->times.key.format);
+    }
     for (size_t i = 0; i < printer->index.places.count; i++) {
         const struct group_place *place = &printer->index.places.items[i];
         struct qres_moment range[2];
