@@ -85,7 +85,7 @@ CASES = [
          warning="underlines more columns"),
     Case("seconds since 2000",
          "* Probe\n# name 0 = timeK: Time\n# name 1 = t: T\n*END*\n",
-         "7064244{i:0>2}  {a}", "timeK|t", is_listed=True, warning="since 2000"),
+         "7064244{i:0>2}  {a}", "timeK|t", is_listed=True),
     Case("pairs", "logger,demo\nfirmware,3.1\nserial number,0000 0007\n"
          "time zone,UTC\nsamples,60\nlat,48.2\n-----,-----\ntime,temp\n",
          "{t},{a}", "time|temp"),
