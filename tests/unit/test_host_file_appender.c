@@ -307,7 +307,7 @@ static void test_refused(void **state) {
         struct qres_options options;
     } rows[] = {
         {{.later = {0, 0, 1}}, {0}},
-        {{0}, {.later = {[1] = 1}}},
+        {{0}, {.later = {1}}},
         {{0}, {.bytes = "a", .size = 1}},
         {{0}, {.prior = "a.qprior"}},
         {{.mode = 3}, {0}},
