@@ -187,12 +187,12 @@ struct qres_counts {
     uint64_t odd_rows;       /* malformed rows omitted */
     uint64_t timeless_rows;  /* omitted by a time range: null timestamp */
     uint64_t unread_rows;    /* omitted by a time range: invalid timestamp */
-    uint64_t doubtful_rows;  /* other_format would select these differently */
+    uint64_t doubtful_rows;  /* always 0: such a time range is refused */
     uint64_t text_columns;   /* .npy: text columns omitted */
     uint64_t text_cells;     /* cells that do not fit their column's type */
     uint64_t gap_columns;    /* .npy: integer columns with INT64_MIN as null */
     uint64_t has_merged;     /* .npy: 1 if adjacent columns share a field */
-    uint64_t doubtful_times; /* .npy: 1 if the timestamps are ambiguous */
+    uint64_t doubtful_times; /* always 0: ambiguous dates are text */
     char time_name[128];     /* names of the timestamp columns, or "" */
     char time_format[64];    /* format used to parse them */
     char other_format[64];   /* another format that matches, or "" */
