@@ -365,8 +365,8 @@ class Dataset(Reader):
     def row_groups(self, choice: Choice) -> list[RowGroup]:
         return self.group_statistics(choice)[0]
 
-    def count_rows(self) -> int:
-        return self.count(Choice([], end=self.row_count))
+    def count_rows(self, first: int = 0, end: Optional[int] = None) -> int:
+        return self.count(Choice([], first=first, end=end or self.row_count))
 
     def count(self, choice: Choice) -> int:
         return self.gather(replace(choice, names=[]), [])

@@ -77,6 +77,7 @@ class Reader(abc.ABC):
         self.arrow_index: list[str] = []  # see arrow_pandas.py
         self.row_count = -1  # as stored, including blank lines and malformed rows
         self.length: Optional[int] = None  # the result of count_rows, once known
+        self.slice_length: Optional[int] = None  # likewise, see stored_range
         self.is_typed = False  # a typed table, not a text table or an array
         self.open_ended: set[str] = set()
         # Only a dataset has the next three; see datasets.py.
@@ -179,8 +180,38 @@ class Reader(abc.ABC):
                 total += count
 
     @abc.abstractmethod
-    def count_rows(self) -> int:
+    def count_rows(self, first: int = 0, end: Optional[int] = None) -> int:
         """The number of rows that `read` returns, from the index if possible."""
+
+    def count_range(self, first: int, end: int) -> int:
+        """Counts the stored rows that are not extras, such as blank lines."""
+        try:
+            return self.count_rows(first, end)
+        except DataError:  # only a read that needs the faulty row fails
+            return end - first
+
+    def skip_rows(self, at: int, count: int) -> int:
+        """The stored row that follows `count` rows from `at` on."""
+        step = count
+        while count > 0 and at < self.row_count:
+            end = min(at + step, self.row_count)
+            found = self.count_range(at, end)
+            if found > count:
+                step = max(step // 2, count)
+            else:
+                at, count = end, count - found
+                step = count if found else 2 * step
+        return at
+
+    def stored_range(self, rows: slice) -> tuple[int, int]:
+        """Translates a slice of the rows that `len` counts to stored rows."""
+        if self.slice_length is None and (rows.start or (rows.stop or 0) < 0):
+            self.slice_length = self.count_range(0, self.row_count)
+        first, end, _ = rows.indices(self.slice_length or self.row_count)
+        if self.slice_length == self.row_count:
+            return first, end
+        start = self.skip_rows(0, first)
+        return start, self.skip_rows(start, end - first)
 
     def read(self, choice: Choice) -> dict[str, np.ndarray]:
         """Columns as arrays, in the types that they were written from."""
@@ -333,13 +364,14 @@ class File(Reader):
         self.calls.run(lib.files_read_bounds, self.file, bounds)
         return list(bounds)
 
-    def count_rows(self) -> int:
+    def count_rows(self, first: int = 0, end: Optional[int] = None) -> int:
+        end = end or self.row_count
         with self.calls.raising():
             if lib.files_are_well_formed(self.file):
-                return self.row_count
+                return end - first
         numbers = (name for name, kind in self.kinds.items() if kind != lib.QRES_TEXT)
         name = next(numbers, self.fields[0].name)
-        return self.gather(Choice([name], end=self.row_count), [])
+        return self.gather(Choice([name], first=first, end=end), [])
 
     def row_groups(self, choice: Choice) -> list[RowGroup]:
         keep: list[Any] = []

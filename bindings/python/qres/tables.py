@@ -358,10 +358,10 @@ class Table:
         first, end, step = rows.indices(reader.row_count)
         if end != rows.stop or first != (rows.start or 0):  # relative to the end
             reader.to_end()
-        if reader.length and end == rows.stop and end >= reader.length:
-            end = reader.row_count  # slices also count blank lines, unlike len()
         if step != 1:
             raise UsageError(f"invalid rows {rows!r}: the step must be 1")
+        if rows != slice(None):
+            first, end = reader.stored_range(rows)
         return Rows(reader,
                     Choice(wanted, time_text(start), time_text(stop), first, end))
 

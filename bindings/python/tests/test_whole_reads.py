@@ -175,6 +175,22 @@ def test_blank_lines_are_not_counted(directory):
     assert sum(map(len, parts)) == len(table) and parts[-1][-1] == ROWS - 1
 
 
+def test_slices_skip_extras(directory):
+    extras = {5: "", 900: "# restarted", **dict.fromkeys(range(2510, ROWS), ",,")}
+    path = make_file(directory, extras)
+    clean = [i for i in range(ROWS) if i not in extras]
+    for paths, numbers in ((path, clean), ([path, path], clean * 2)):
+        for rows in (slice(10), slice(-1, None), slice(-3, -1), slice(5, 6),
+                     slice(899, 901), slice(len(clean) + 1), slice(7, 3)):
+            assert list(qres.open(paths).read(rows=rows)["n"]) == numbers[rows], rows
+    assert list(qres.scan_polars(path).tail(2).collect()["n"]) == clean[-2:]
+    assert list(qres.scan_polars(path).slice(4, 3).collect()["n"]) == clean[4:7]
+    frame = qres.read_dask(path)
+    assert list(frame["n"].compute()) == clean and len(frame) == len(clean)
+    assert list(frame.head(10)["n"]) == clean[:10]
+    assert list(frame.tail(2)["n"]) == clean[-2:]
+
+
 if __name__ == "__main__":
     dask.config.set(scheduler="sync")
     sys.exit(run_module(globals()))
