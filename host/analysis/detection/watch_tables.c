@@ -22,7 +22,8 @@
 int watch_table_fail(const struct watch_table *table, int result,
                      struct fault *fault, struct qres_error *error) {
     if ((fault_code(fault, result) != QRES_E_ARG &&
-         strstr(fault->reason, "--partial") == NULL) ||
+         strstr(fault->reason, "--partial") == NULL &&
+         strstr(fault->reason, "--column-types") == NULL) ||
         table->data.field_count == 0) {
         return files_fail(table->path, fault, error);
     }

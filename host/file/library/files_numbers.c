@@ -33,6 +33,11 @@ static int64_t time_us(const struct printer *printer, uint32_t index,
                : INT64_MIN;
 }
 
+static bool is_plain_text(const struct qres_meaning *meaning) {
+    return meaning->kind == QRES_MEANING_TEXT && !meaning->mixed &&
+           meaning->spelled_kind == 0;
+}
+
 /* In a column of text, only a number with another unit or mark is a loss. */
 static bool is_lost_number(const struct qres_rows *rows, uint32_t index,
                            struct qres_cell cell) {
@@ -40,8 +45,7 @@ static bool is_lost_number(const struct qres_rows *rows, uint32_t index,
     struct qres_number_text figure;
     char number[QRES_SHAPE_CELL_MAX];
 
-    if (meaning->kind == QRES_MEANING_TEXT && !meaning->mixed &&
-        meaning->spelled_kind == 0) {
+    if (is_plain_text(meaning)) {
         return qres_number_text_read(&figure, cell, false, number) ||
                qres_number_text_read(&figure, cell, true, number);
     }
@@ -123,6 +127,10 @@ static bool parse_stored_cell(const struct qres_rows *rows, uint32_t index,
 static int add_unconverted(struct qres_rows *rows, uint32_t index,
                            struct qres_cell cell) {
     bool is_time = is_time_field(rows, index);
+    /* An analysis asks for numbers, but its user has accepted no loss. */
+    bool needs_all = rows->file->keeps_timestamps &&
+                     files_refusal(rows->file) != NULL &&
+                     !is_plain_text(rows->meanings[index]);
 
     if (is_time &&
         (qres_date_is_zero(qres_number_text_bare(cell)) ||
@@ -139,7 +147,7 @@ static int add_unconverted(struct qres_rows *rows, uint32_t index,
                          (int)(cell.size < 40 ? cell.size : 40),
                          (const char *)cell.text, rows->fields[index].name);
     }
-    return is_time || rows->as == QRES_AS_F64
+    return is_time || (rows->as == QRES_AS_F64 && !needs_all)
                ? unconverted_add(&rows->unconverted, &rows->printer, index,
                                  cell, is_time)
                : unconverted_add_declared(&rows->unconverted, &rows->printer,
@@ -227,9 +235,11 @@ static int convert_cell(struct column_walk *walk, uint32_t row,
     if (printer->mask[row] == 0) {
         return QRES_OK;
     }
-    /* Where lines end in LF, the CR of others is in their last cell. */
-    cell.size -= printer->chosen[walk->index] + 1 == dialect->columns &&
-                 !dialect->crlf && qres_cell_byte(cell, cell.size - 1) == '\r';
+    /* CRs beyond the table's line ending are stored in the last cell. */
+    while (printer->chosen[walk->index] + 1 == dialect->columns &&
+           qres_cell_byte(cell, cell.size - 1) == '\r') {
+        cell.size--;
+    }
     if (cell.size > walk->room) {
         return QRES_E_LIMIT;
     }

@@ -107,10 +107,9 @@ static int open_odd(struct qres_table_decoder *decoder,
 static int put_text(struct qres_table_decoder *decoder, struct qres_cell cell) {
     int result;
 
-    /* Where lines end in LF, the CR of others is in their last cell. */
-    if (decoder->cell_column + 1 == decoder->dialect->columns &&
-        !decoder->dialect->crlf && cell.size != 0 &&
-        cell.text[cell.size - 1] == '\r') {
+    /* CRs beyond the table's line ending are stored in the last cell. */
+    while (decoder->cell_column + 1 == decoder->dialect->columns &&
+           cell.size != 0 && cell.text[cell.size - 1] == '\r') {
         cell.size--;
     }
     result = take_room(decoder, cell.size);

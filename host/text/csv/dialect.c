@@ -184,7 +184,7 @@ static struct qres_span trim_name(const uint8_t *head, struct qres_span span,
                               (uint32_t)name.size};
 }
 
-/* Zero bytes after a closing quote would make the header row malformed. */
+/* Zero bytes or a CR after a closing quote would make the row malformed. */
 static size_t measure_names(const struct qres_dialect *dialect) {
     struct qres_cell rest =
         qres_cell_after(qres_buffer_view(&dialect->head), dialect->header_from);
@@ -192,7 +192,8 @@ static size_t measure_names(const struct qres_dialect *dialect) {
     struct qres_cell line = qres_text_next_line(rest, &at);
     size_t size = line.size;
 
-    while (size != 0 && line.text[size - 1] == 0) {
+    while (size != 0 &&
+           (line.text[size - 1] == 0 || line.text[size - 1] == '\r')) {
         size--;
     }
     return size != 0 && size != line.size ? size : rest.size;

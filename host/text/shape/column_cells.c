@@ -190,7 +190,7 @@ bool qres_cell_seeker_open(struct qres_cell_seeker *seeker,
     seeker->column = column;
     /* Numbers may have been rounded since the text was read. */
     seeker->has_source = group->spans != NULL && shape->kind >= QRES_SHAPE_TIME;
-    seeker->strips_cr = column + 1 == dialect->columns && !dialect->crlf;
+    seeker->strips_cr = column + 1 == dialect->columns;
     qres_cell_writer_open(&seeker->writer, shape);
     return group->odd.size <= 1 &&
            (seeker->has_source ||
@@ -216,7 +216,8 @@ int qres_cell_seeker_get(struct qres_cell_seeker *seeker, uint32_t row,
             &seeker->writer, (uint64_t)column->cells[row], seeker->room);
         has_text = cell->size != 0;
     }
-    cell->size -=
-        seeker->strips_cr && qres_cell_byte(*cell, cell->size - 1) == '\r';
+    while (seeker->strips_cr && qres_cell_byte(*cell, cell->size - 1) == '\r') {
+        cell->size--;
+    }
     return has_text ? QRES_OK : QRES_E_DATA;
 }
