@@ -14,6 +14,8 @@
 #include "table_layout.h"
 #include "text_csv.h"
 
+#define UNIT_SIZE_MAX 3 /* letters after a number, as in 106kWh */
+
 static const char total_words[] =
     " total totals subtotal sum summe gesamt totaal totale ";
 static const char footer_words[] =
@@ -46,7 +48,7 @@ static struct line_summary summarize(struct qres_cell line, uint8_t separator) {
             continue;
         }
         summary.is_rule &=
-            cell.size > 2 && qres_cell_has_only(cell, "-=_*+|` ");
+            cell.size > 2 && qres_cell_has_only(cell, "-=_*+|`~ ");
         /* A letter before the label is a type of record: C,END OF REPORT. */
         if (summary.filled++ == 0 ||
             (summary.label.size == 1 && summary.label.text[0] >= 'A' &&
@@ -93,6 +95,30 @@ static bool is_prose(struct qres_cell label) {
            qres_cell_form_of(label) != QRES_CELL_EMPTY;
 }
 
+/* "Start" or a line of Base64, unlike "106W" or a row of another dialect. */
+static bool is_lone_word(struct qres_cell label) {
+    struct qres_cell word = qres_cell_trim(label, "=", "=");
+
+    for (size_t i = 0; i < word.size; i++) {
+        if (!is_ascii_digit(word.text[i]) && !is_byte_in(word.text[i], "+/") &&
+            (uint8_t)((word.text[i] | 0x20) - 'a') >= 26) {
+            return false;
+        }
+    }
+    return qres_cell_role_of(label) == QRES_ROLE_WORD &&
+           (!is_reading(label) || word.size != label.size ||
+            qres_cell_trim(word, "+/0123456789", "").size > UNIT_SIZE_MAX);
+}
+
+static bool has_time_name(const struct qres_dialect *dialect) {
+    for (uint32_t i = 0; i < dialect->columns; i++) {
+        if (qres_cell_starts_time_name(qres_dialect_column(dialect, i))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum qres_extra classify_text(const struct qres_dialect *dialect,
                                      struct qres_cell text) {
     struct line_summary line = summarize(text, dialect->separator);
@@ -113,6 +139,11 @@ static enum qres_extra classify_text(const struct qres_dialect *dialect,
     if (footer != QRES_EXTRA_NONE &&
         (line.cells <= dialect->columns || lacks_key)) {
         return footer;
+    }
+    /* A label alone may be a row, unless rows have a key or a time. */
+    if (line.cells == 1 && (is_lone_word(line.label) || is_prose(line.label)) &&
+        (lacks_key || has_time_name(dialect))) {
+        return QRES_EXTRA_WORDS;
     }
     /* Only a sentence explains surplus cells. */
     if (!is_prose(line.label) ||
@@ -152,13 +183,13 @@ static bool is_unfinished(const struct qres_dialect *dialect,
 
 /* An unfinished object of an array is in its envelope, or means truncation. */
 static enum qres_extra classify_json(struct qres_cell text, bool is_last) {
-    struct json_scanner scanner = qres_json_scan(text);
+    struct json_scanner scanner = {text, 0, JSON_TRAILING_COMMAS};
 
     if (qres_line_marker_size(text) != 0 && !qres_cell_has(text, '\x1b')) {
         return QRES_EXTRA_FOOTER;
     }
     if (!qres_cell_has(text, '{') && !qres_cell_has(text, '"')) {
-        return is_prose(text) || qres_cell_has_only(text, "[],")
+        return is_prose(text) || qres_cell_has_only(text, "[],`~-=")
                    ? QRES_EXTRA_WORDS
                    : QRES_EXTRA_NONE;
     }
@@ -203,7 +234,7 @@ enum qres_extra qres_extra_classify(const struct qres_dialect *dialect,
         return QRES_EXTRA_RULE;
     }
     if (dialect->json_depth != 0) {
-        return classify_json(qres_cell_trim(text, "\x1b\t\r\n ", ""),
+        return classify_json(qres_cell_trim(text, "\x1b\x1e\t\r\n ", ""),
                              is_last &&
                                  !qres_kind_is_array(dialect->rewrite_kind));
     }

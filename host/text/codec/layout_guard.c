@@ -4,13 +4,16 @@
  * Module: text/codec.
  */
 #include "fault.h"
+#include "number_format.h"
 #include "table_layout.h"
 #include "text_codec_private.h"
 
+#include <math.h>
 #include <string.h>
 
-#define SCAN_ROWS   256
-#define FOOTER_ROWS 16 /* at the end of a text, which are always examined */
+#define SUM_TOLERANCE 1e-9
+#define SCAN_ROWS     256
+#define FOOTER_ROWS   16 /* at the end of a text, which are always examined */
 
 static struct qres_span *spans_of(const struct qres_row_reader *group,
                                   uint32_t columns, uint32_t row) {
@@ -65,6 +68,56 @@ static void mark_malformed(struct qres_layout_guard *guard, uint32_t row) {
     group->open = group->open && row + 1 != group->rows;
 }
 
+/* 0 if the cell is not a number. */
+static double value_at(const struct qres_row_reader *group, uint32_t columns,
+                       uint32_t row, uint32_t column) {
+    struct qres_span span = spans_of(group, columns, row)[column];
+    struct qres_cell cell = qres_cell_bare(
+        (struct qres_cell){group->text.data + span.from, span.size});
+    struct qres_number number;
+
+    return group->odd.data[row] == 0 &&
+                   qres_number_scan(&number, cell.text, cell.size,
+                                    qres_cell_has(cell, ',') ? ',' : '.')
+               ? qres_real_value(&number, cell)
+               : 0;
+}
+
+/* Among labels, only a sum of the rows above tells "Total" from a name. */
+static bool is_final_total(const struct qres_layout_guard *guard, uint64_t row,
+                           struct qres_cell text) {
+    const struct qres_row_reader *group = guard->group;
+    const struct qres_dialect *dialect = guard->tracker.columns.dialect;
+    const struct qres_layout_column *columns =
+        guard->tracker.columns.list.items;
+
+    if (guard->group_start != 0 || row < 2 || row >= group->rows ||
+        row + FOOTER_ROWS < group->rows || !group->ended ||
+        group->used != group->text.size || guard->tracker.has_only_rows ||
+        guard->differs || guard->tracker.key >= dialect->columns ||
+        columns[guard->tracker.key].form == QRES_CELL_TIME ||
+        memchr(group->odd.data + row + 1, 0, group->rows - row - 1) != NULL ||
+        qres_extra_classify(dialect, text) != QRES_EXTRA_TOTAL) {
+        return false;
+    }
+    for (uint32_t i = 1; i < dialect->columns; i++) {
+        double total = value_at(group, dialect->columns, (uint32_t)row, i);
+        double rest = total;
+        uint32_t terms = 0;
+
+        for (uint32_t k = 0; k < row; k++) {
+            double value = value_at(group, dialect->columns, k, i);
+
+            rest -= value;
+            terms += value != 0;
+        }
+        if (terms > 1 && fabs(rest) < fabs(total) * SUM_TOLERANCE) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int take_line(void *context, enum qres_tracked_kind kind,
                      struct qres_cell text) {
     struct qres_layout_guard *guard = context;
@@ -76,6 +129,9 @@ static int take_line(void *context, enum qres_tracked_kind kind,
                         kind != QRES_TRACKED_EXTRA &&
                         !qres_layout_tracker_is_in_order(tracker);
 
+    if (kind == QRES_TRACKED_ROW && is_final_total(guard, row, text)) {
+        kind = QRES_TRACKED_EXTRA;
+    }
     guard->ragged += kind == QRES_TRACKED_ROW && !is_misplaced &&
                      cut->cells != dialect->columns;
     guard->is_truncated = kind == QRES_TRACKED_MALFORMED &&

@@ -716,6 +716,14 @@ static bool is_otherwise_delimited(struct head_lines *lines, uint32_t index) {
     return count == lines->columns ? times != 0 || are_words : times > 1;
 }
 
+/* "Titles:,a,b" above "Units:,V,A" is no setting. */
+static bool is_above_units(const struct head_lines *lines, uint32_t index,
+                           const struct qres_line_facts *line) {
+    return upper_is_regular(lines, line) && line->width == line->cells &&
+           line->distinct * 2 > line->filled && lines->columns > 2 &&
+           qres_cell_is_unit_label(head_cell(lines, index + 1, 0));
+}
+
 /* Names that count only if there is no ordinary header row above `first`. */
 static uint32_t find_unusual_header(struct head_lines *lines, uint32_t first) {
     for (uint32_t i = first; i-- > 0 && first - i <= REMARKS_MAX;) {
@@ -723,7 +731,8 @@ static uint32_t find_unusual_header(struct head_lines *lines, uint32_t first) {
 
         if (line.marker == 0 && line.labels != 0 &&
             (line.values != 0 ? has_bin_names(lines, i, &line)
-                              : is_otherwise_delimited(lines, i))) {
+                              : is_above_units(lines, i, &line) ||
+                                    is_otherwise_delimited(lines, i))) {
             return i;
         }
     }
