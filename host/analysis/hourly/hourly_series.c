@@ -193,8 +193,6 @@ static int add_file(struct hourly_reader *reader, const char *path,
         table.file->omits_rows = request->state != NULL;
         result = add_table(reader, &table, fault);
     }
-    if (request->state == NULL) {
-    }
     number_table_close(&table);
     return result;
 }

@@ -179,9 +179,6 @@ struct qres_dataset {
     /* The timestamp columns of the first file, and of one that differs. */
     char time_names[2][128];
     char other_time_path[60];
-    atomic_size_t
-        rewritten_file; /* 1 + its index; see dataset_report_rewrite */
-    atomic_bool has_reported_rewrite;
     bool is_reopened;                  /* with a preset */
     char directory[DATASET_PATH_SIZE]; /* current when it was opened, or "" */
     char root[DATASET_PATH_SIZE];      /* common to all inputs and files */
@@ -308,8 +305,6 @@ int dataset_export(const struct qres_dataset *dataset,
  * Checks of appended rows and of time ranges. The command,
  * datasets and the Python package share them.
  */
-
-#define DATASET_TIMES_TEXT_SIZE 400
 
 struct file_growth;
 

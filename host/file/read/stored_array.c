@@ -166,7 +166,6 @@ static int restore_samples(struct restorer *restorer, struct fault *fault) {
     }
     if (result == QRES_OK) {
         restorer->counts->rows += group.view.row_count;
-        restorer->counts->groups++;
         result = npy_output_write(&restorer->npy, restorer->rows,
                                   group.view.row_count, row_size,
                                   restorer->job->out, fault);

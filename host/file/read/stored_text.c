@@ -90,7 +90,6 @@ static int take_text(void *context, const struct text_group *group,
         return result;
     }
     restorer->counts->rows += group->rows;
-    restorer->counts->groups++;
     return progress_tell(&job->progress, group->offset, job->in->size, fault);
 }
 
@@ -115,7 +114,6 @@ static int restore_rows(struct restorer *restorer, struct fault *fault) {
     }
     if (result == QRES_OK) {
         restorer->counts->rows += restorer->table.group.rows;
-        restorer->counts->groups++;
     }
     return result;
 }

@@ -78,7 +78,6 @@ static int restore_typed(struct restorer *restorer, struct fault *fault) {
     }
     if (result == QRES_OK) {
         restorer->counts->rows += restorer->typed.rows;
-        restorer->counts->groups++;
     }
     return result;
 }

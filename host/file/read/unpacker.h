@@ -30,7 +30,6 @@ struct unpack_job {
 
 struct unpack_counts {
     uint64_t rows;
-    uint64_t groups;
     char encoding[ENCODING_NAME_SIZE]; /* that the file records; or "" */
     bool is_text; /* the file was compressed from a text table */
 };

@@ -53,8 +53,7 @@ struct qres_dress_looks {
     uint32_t quoted;
     uint32_t before;   /* with spaces before the number */
     uint32_t behind;   /* or behind it */
-    uint32_t zeros;    /* with a zero before other digits */
-    uint32_t negative; /* of these, with a minus */
+    uint32_t negative; /* with a minus and a leading zero */
     uint32_t points;   /* the last mark is a point */
     uint32_t commas;
     uint32_t mark[QRES_DRESS_MARKS + 1];

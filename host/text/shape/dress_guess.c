@@ -96,7 +96,6 @@ static void look(struct qres_dress_looks *looks, struct qres_cell cell,
     negative = cell.text[0] == '-';
     padded = qres_cell_byte(cell, negative) == '0' &&
              is_ascii_digit(qres_cell_byte(cell, negative + 1u));
-    looks->zeros += padded ? weight : 0;
     looks->negative += padded && negative ? weight : 0;
     looks->sizes[size] +=
         padded || cell.text[0] == ' ' || cell.text[size - 1] == ' ' ? weight
