@@ -127,12 +127,8 @@ static bool search_times(const struct qres_file *file, uint64_t first_row,
     /* Text cannot state the exact bounds in every format, so they follow. */
     job.from = job.to = "1970-01-01";
     result = printer_open(&printer, &job, &search->counts, fault);
-    for (unsigned i = 0; i < printer.filter_count; i++) {
-        printer.filters[i].from =
-            (struct qres_moment){search->from_ns, 0, true};
-        printer.filters[i].to =
-            (struct qres_moment){search->to_ns + 1, 0, true};
-    }
+    printer.filter.from = (struct qres_moment){search->from_ns, 0, true};
+    printer.filter.to = (struct qres_moment){search->to_ns + 1, 0, true};
     if (result == QRES_OK) {
         result = search->groups != NULL
                      ? search_groups(&printer, search)

@@ -232,8 +232,7 @@ static void lend_threads(struct qres_rows *rows) {
     struct qres_crew crew;
 
     if (rows->printer.is_whole && rows->printer.first_row == 0 &&
-        rows->printer.end_row == UINT64_MAX &&
-        rows->printer.filter_count == 0) {
+        rows->printer.end_row == UINT64_MAX && !rows->printer.has_filter) {
         rows->threads = files_threads(rows->file);
         crew = qres_threads_crew(rows->threads);
         file_reader_lend(&rows->printer.reader, &crew);

@@ -140,9 +140,8 @@ static int list_unpruned(struct qres_rows *rows, struct qres_row_group *groups,
         const struct group_place *place = &printer->index.places.items[i];
         const struct qres_row_group group = {0, place->first_row,
                                              place->group.row_count};
-        int result = printer->filter_count != 0
-                         ? printer_adopt(printer, place, fault)
-                         : QRES_OK;
+        int result = printer->has_filter ? printer_adopt(printer, place, fault)
+                                         : QRES_OK;
         bool may_match =
             result == QRES_OK && selection_has_place(printer, place);
 

@@ -481,10 +481,10 @@ static int read_logical_schema(struct printer *printer, struct fault *fault) {
 static int read_needed_index(struct printer *printer, struct fault *fault) {
     const struct input *in = printer->job->in;
 
-    if (NATIVE_ONLY(printer->filter_count != 0)) {
+    if (NATIVE_ONLY(printer->has_filter)) {
         group_index_free(&printer->index);
         return group_index_read(&printer->index, in,
-                                printer->filters[0].rows.key.columns[0], fault);
+                                printer->filter.rows.key.columns[0], fault);
     }
     return printer->source.kind == SOURCE_TYPED ||
                    NATIVE_ONLY(printer->first_row == 0 &&
@@ -609,7 +609,7 @@ static int begin(struct printer *printer, struct fault *fault) {
     }
     RETURN_IF_ERROR(job->in->can_seek ? read_needed_index(printer, fault)
                                       : QRES_OK);
-    return NATIVE_ONLY(job->check_range != NULL && printer->filter_count != 0)
+    return NATIVE_ONLY(job->check_range != NULL && printer->has_filter)
                ? selection_check_range(printer, fault)
                : QRES_OK;
 }
@@ -625,7 +625,7 @@ void printer_close(struct printer *printer) {
     free(printer->row);
     free(printer->mask);
     free(printer->time_formats);
-    time_rows_close(&printer->filters[0].rows);
+    time_rows_close(&printer->filter.rows);
     time_rows_close(&printer->combined);
     if (NATIVE_ONLY(true)) {
         ARRAY_FREE(&printer->split.rows);

@@ -179,8 +179,8 @@ struct printer {
 
     uint64_t first_row;
     uint64_t end_row;
-    struct time_filter filters[1];
-    unsigned filter_count;     /* 0: no times asked for */
+    struct time_filter filter;
+    bool has_filter;           /* a time range was asked for */
     struct time_columns times; /* of a table, if they were looked for */
     /* Both readings of the first column that is text because it has two. */
     struct time_key ambiguous[2];

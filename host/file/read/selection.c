@@ -148,7 +148,7 @@ int selection_rows(struct printer *printer) {
     if (first < end) {
         memset(printer->mask + first, 1, (size_t)(end - first));
     }
-    return NATIVE_ONLY(printer->filter_count != 0 && !printer->is_within_times)
+    return NATIVE_ONLY(printer->has_filter && !printer->is_within_times)
                ? selection_rows_by_time(printer)
                : QRES_OK;
 }

@@ -182,8 +182,9 @@ static int open_key_reader(struct printer *printer, struct time_rows *rows,
 
 static int add_filter(struct printer *printer, const struct time_key *key,
                       struct fault *fault) {
-    struct time_filter *filter = &printer->filters[printer->filter_count++];
+    struct time_filter *filter = &printer->filter;
 
+    printer->has_filter = true;
     RETURN_IF_ERROR(open_key_reader(printer, &filter->rows, key));
     RETURN_IF_ERROR(selection_parse_bound("--from", printer->job->from,
                                           key->format, &filter->from, fault));
@@ -361,17 +362,15 @@ static int read_group_times(struct printer *printer) {
         return typed_times_read(&printer->typed_times, &printer->typed,
                                 &printer->reader, printer->fault);
     }
-    for (unsigned i = 0; i < printer->filter_count; i++) {
-        RETURN_IF_ERROR(
-            time_rows_read(&printer->filters[i].rows, &printer->table.group));
-    }
-    return QRES_OK;
+    return printer->has_filter
+               ? time_rows_read(&printer->filter.rows, &printer->table.group)
+               : QRES_OK;
 }
 
 /* Returns an enum time_state. */
 static inline uint8_t get_row_time(const struct printer *printer, uint32_t row,
                                    struct qres_moment *moment) {
-    const struct time_rows *rows = &printer->filters[0].rows;
+    const struct time_rows *rows = &printer->filter.rows;
 
     if (printer->source.kind == SOURCE_TYPED) {
         return typed_times_at(&printer->typed_times, &printer->typed,
@@ -416,7 +415,7 @@ int selection_rows_by_time(struct printer *printer) {
         }
         printer->mask[row] =
             state == TIME_KNOWN &&
-            is_in_span(printer->job, &printer->filters[0], &time, &time);
+            is_in_span(printer->job, &printer->filter, &time, &time);
     }
     return QRES_OK;
 }
@@ -425,7 +424,7 @@ int selection_time_span(struct printer *printer, struct time_span *span) {
     for (bool more = printer->times.key.count != 0; more;) {
         RETURN_IF_ERROR(printer_next(printer, &more, printer->fault));
         if (printer->group_rows != 0 &&
-            (printer->filter_count == 0 || printer->is_within_times)) {
+            (!printer->has_filter || printer->is_within_times)) {
             RETURN_IF_ERROR(read_group_times(printer));
         }
         for (uint32_t row = 0; row < printer->group_rows; row++) {
@@ -446,14 +445,14 @@ int selection_time_span(struct printer *printer, struct time_span *span) {
 static bool find_place_times(const struct printer *printer,
                              const struct group_place *place,
                              struct qres_moment range[2]) {
-    const struct time_key *key = &printer->filters[0].rows.key;
+    const struct time_key *key = &printer->filter.rows.key;
     struct time_span span;
 
-    if (printer->source.kind == SOURCE_TYPED && printer->filter_count != 0) {
+    if (printer->source.kind == SOURCE_TYPED && printer->has_filter) {
         return typed_times_range(&printer->typed_times, &printer->typed, place,
                                  range);
     }
-    if (printer->filter_count != 1 || key->count > 2 ||
+    if (!printer->has_filter || key->count > 2 ||
         !time_span_place(&span, key,
                          &printer->table.group.column[key->columns[0]].shape,
                          place)) {
@@ -469,7 +468,7 @@ static bool find_place_times(const struct printer *printer,
 
 bool selection_covers_place(const struct printer *printer,
                             const struct group_place *place) {
-    const struct time_filter *filter = &printer->filters[0];
+    const struct time_filter *filter = &printer->filter;
     struct qres_moment range[2];
 
     return filter->rows.key.count == 1 &&
@@ -483,7 +482,7 @@ bool selection_has_place_by_time(const struct printer *printer,
     struct qres_moment range[2];
 
     return !find_place_times(printer, place, range) ||
-           is_in_span(printer->job, &printer->filters[0], &range[0], &range[1]);
+           is_in_span(printer->job, &printer->filter, &range[0], &range[1]);
 }
 
 static bool is_near_bound(const char *text, const struct qres_moment *bound,
@@ -500,8 +499,7 @@ int selection_check_range(const struct printer *printer, struct fault *fault) {
         date_evidence_find(&printer->times.evidence, &printer->times.key);
 
     if (strstr(printer->times.other.format, TIME_CST_SUFFIX) != NULL &&
-        (printer->filters[0].from.has_zone ||
-         printer->filters[0].to.has_zone)) {
+        (printer->filter.from.has_zone || printer->filter.to.has_zone)) {
         return fault_set(fault, QRES_E_ARG,
                          "CST may be -06:00 or China's +08:00; give the range "
                          "without an offset, or confirm -06:00 with "
@@ -520,8 +518,8 @@ int selection_check_range(const struct printer *printer, struct fault *fault) {
                    !find_place_times(printer, place, range)) {
             return job->check_range(job, fault);
         }
-        if (is_near_bound(job->from, &printer->filters[0].from, range) ||
-            is_near_bound(job->to, &printer->filters[0].to, range)) {
+        if (is_near_bound(job->from, &printer->filter.from, range) ||
+            is_near_bound(job->to, &printer->filter.to, range)) {
             return job->check_range(job, fault);
         }
     }
@@ -547,7 +545,7 @@ static void add_group_time(struct group_times *times,
 /* Measures the stored numbers of the time column, as an INDEX would. */
 static bool measure_stored_times(const struct printer *printer,
                                  struct group_place *place, bool *is_ordered) {
-    uint32_t column = printer->filters[0].rows.key.columns[0];
+    uint32_t column = printer->filter.rows.key.columns[0];
     const struct typed_times *typed = &printer->typed_times;
     bool is_typed = printer->source.kind == SOURCE_TYPED;
     int64_t phase = is_typed ? printer->typed.storage[column].phase : 0;
@@ -580,14 +578,14 @@ static bool measure_stored_times(const struct printer *printer,
 
 /* Decodes the time columns of a row group, without selecting rows by them. */
 static int load_time_columns(struct printer *printer, size_t index) {
-    unsigned filter_count = printer->filter_count;
+    bool has_filter = printer->has_filter;
     bool more = true;
     int result;
 
     printer->next_place = index;
-    printer->filter_count = 0;
+    printer->has_filter = false;
     result = printer_next(printer, &more, printer->fault);
-    printer->filter_count = filter_count;
+    printer->has_filter = has_filter;
     return result == QRES_OK && printer->source.kind == SOURCE_TYPED
                ? read_group_times(printer)
                : result;
