@@ -11,7 +11,6 @@
 
 #include "open_file.h"
 #include "table_head.h"
-#include "time_columns.h"
 #include "unconverted.h"
 
 void say_mended(const char *name, const struct pack_counts *counts) {
@@ -60,14 +59,6 @@ void say_dates(const char *path, const struct pack_counts *counts) {
     if (counts->time_warning[0] != '\0') {
         say("%s: warning: %s", path, counts->time_warning);
     }
-}
-
-void say_ambiguous(const char *path, const char *column, const char *format,
-                   const char *other) {
-    char text[TIME_WARNING_SIZE];
-
-    time_warning_ambiguous(column, format, other, "--time-format", text);
-    say("%s: %s", path, text);
 }
 
 void say_left_out(const struct qres_counts *counts, const char *path) {

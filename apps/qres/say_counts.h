@@ -24,9 +24,6 @@ void say_unconverted(void *context, const struct qres_error *notice);
 
 /* Warns if the dates of a file that was just written may be misread. */
 void say_dates(const char *path, const struct pack_counts *counts);
-/* Warns that a column is parsed as `format`, but also fits `other`. */
-void say_ambiguous(const char *path, const char *column, const char *format,
-                   const char *other);
 /* A `notice` callback that prints all notices. */
 void say_any_notice(void *context, const struct qres_error *notice);
 

@@ -46,33 +46,27 @@ int dataset_fail(const struct qres_dataset *dataset, const char *path,
 
 void dataset_warn(const struct qres_dataset *dataset, const char *path,
                   const char *format, ...) {
-    char name[DATASET_PATH_SIZE];
     const struct qres_file reporter = {.options = dataset->reporter.options,
-                                       .name = name};
+                                       .blamed = path};
     struct qres_error notice;
     va_list arguments;
 
     va_start(arguments, format);
     (void)vsnprintf(notice.text, sizeof notice.text, format, arguments);
     va_end(arguments);
-    (void)snprintf(name, sizeof name, "%s", path);
-    if (notice.text[0] != '\0') {
-        files_notice(&reporter, notice.text);
-    }
+    files_notice(&reporter, notice.text);
 }
 
 int dataset_incomplete(struct qres_dataset *dataset, const char *path,
                        struct fault *fault, const char *format, ...) {
-    char name[DATASET_PATH_SIZE];
     const struct qres_file reporter = {.options = dataset->reporter.options,
-                                       .name = name};
+                                       .blamed = path};
     char cause[sizeof fault->reason];
     va_list arguments;
 
     va_start(arguments, format);
     (void)vsnprintf(cause, sizeof cause, format, arguments);
     va_end(arguments);
-    (void)snprintf(name, sizeof name, "%s", path);
     if (files_incomplete(&reporter, fault, QRES_E_DATA, cause) != QRES_OK) {
         dataset->reporter.blamed =
             batch_schema_keep(&dataset->schema.strings, path, strlen(path));

@@ -287,14 +287,6 @@ note_conflict(struct merged_column column, struct column_conflict *conflict,
     }
 }
 
-static void report_conflict(const struct qres_dataset *dataset,
-                            struct column_conflict conflict, const char *fate) {
-    if (conflict.text != NULL) {
-        dataset_warn(dataset, conflict.path, "column \"%.80s\" %s%s",
-                     conflict.name, conflict.text, fate);
-    }
-}
-
 int dataset_add_refusal(struct qres_dataset *dataset, const char *reason) {
     const char *kept = keep_schema_string(&dataset->schema, reason);
 
@@ -309,10 +301,11 @@ int dataset_schema_report(struct qres_dataset *dataset) {
         bool is_text = dataset->info.fields[i].kind == QRES_TEXT;
 
         RETURN_IF_ERROR(dataset_add_refusal(dataset, traits->refusal));
-        if (is_text) {
-            report_conflict(dataset, traits->type,
-                            ", so it is read as text; cast it, or declare its "
-                            "type in the text tables");
+        if (is_text && traits->type.text != NULL) {
+            dataset_warn(dataset, traits->type.path,
+                         "column \"%.80s\" %s, so it is read as text; cast it, "
+                         "or declare its type in the text tables",
+                         traits->type.name, traits->type.text);
         }
     }
     if (dataset->schema.lost_index_path != NULL) {

@@ -130,7 +130,7 @@ size_t dataset_drop_files(struct qres_dataset *dataset);
 /* Reports a fault of the file `path`, and returns its code. */
 int dataset_fail(const struct qres_dataset *dataset, const char *path,
                  const struct fault *fault, struct qres_error *error);
-/* Passes a notice about `path`, unless the text is empty. */
+/* Passes a notice about `path`. */
 void dataset_warn(const struct qres_dataset *dataset, const char *path,
                   const char *format, ...) PRINTF_LIKE(3, 4);
 /* Like files_incomplete, for rows of `path`, which it blames for the error. */

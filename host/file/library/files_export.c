@@ -69,23 +69,18 @@ void files_say_cells(const struct qres_file *file, struct unconverted *cells,
     unconverted_report(cells, fate, pass_notice, file);
 }
 
-static void say_count(const struct qres_file *file, uint64_t count,
-                      const char *what) {
-    char text[160];
-
-    if (count != 0) {
-        (void)snprintf(text, sizeof text, "%s: %llu", what,
-                       (unsigned long long)count);
-        files_notice(file, text);
-    }
-}
-
 /* What an export lacks is nowhere else to be seen. */
 static void say_left_out(const struct qres_file *file,
                          const struct qres_counts *counts) {
+    char text[80];
+
     files_say_omitted(file, counts);
-    say_count(file, counts->text_columns,
-              "text columns omitted from the array");
+    if (counts->text_columns != 0) {
+        (void)snprintf(text, sizeof text,
+                       "text columns omitted from the array: %llu",
+                       (unsigned long long)counts->text_columns);
+        files_notice(file, text);
+    }
 }
 
 /* ---- rows --------------------------------------------------------------- */
