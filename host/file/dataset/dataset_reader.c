@@ -136,10 +136,6 @@ uint32_t dataset_checksum_layout(const struct qres_file *file) {
 
 /* ---- rewritten files ---------------------------------------------------- */
 
-static bool is_on_disk(const struct qres_file *file) {
-    return file->options.bytes == NULL && file->options.read == NULL;
-}
-
 /* Bytes that cannot be read make the checksum differ. */
 static uint32_t checksum_range(uint32_t sum, const struct input *in,
                                uint64_t at, uint64_t end) {
@@ -167,7 +163,7 @@ static struct dataset_stamp stamp_prefix(const struct qres_file *file,
     struct input text;
 
     if (file->is_foreign) {
-        if (is_on_disk(file) && size != 0 &&
+        if (files_is_local(file) && size != 0 &&
             input_open(&text, file->name, &ignored) == QRES_OK) {
             stamp =
                 (struct dataset_stamp){size, checksum_range(0, &text, 0, size)};
@@ -182,9 +178,9 @@ static struct dataset_stamp stamp_prefix(const struct qres_file *file,
             break;
         }
         stamp.size = group->offset + group->size;
-        stamp.checksum =
-            checksum_range(stamp.checksum + (uint32_t)stamp.size, &file->qres,
-                           stamp.size - (is_on_disk(file) ? 4 : 0), stamp.size);
+        stamp.checksum = checksum_range(
+            stamp.checksum + (uint32_t)stamp.size, &file->qres,
+            stamp.size - (files_is_local(file) ? 4 : 0), stamp.size);
     }
     return stamp;
 }
@@ -193,7 +189,8 @@ static struct dataset_stamp stamp_prefix(const struct qres_file *file,
 struct dataset_stamp dataset_stamp_of(const struct qres_file *file) {
     struct platform_status status = {0};
 
-    if (!is_on_disk(file) || (!file->is_foreign && file->in.source == NULL)) {
+    if (!files_is_local(file) ||
+        (!file->is_foreign && file->in.source == NULL)) {
         return stamp_prefix(file, UINT64_MAX);
     }
     (void)platform_stat(file->name, &status);

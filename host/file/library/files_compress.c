@@ -135,8 +135,7 @@ static int open_output(struct making *making, const char *to,
     }
     QRES_ASSERT(to != NULL);
     RETURN_IF_ERROR(output_name_permit(to, ".qres", replaces, fault));
-    if (NATIVE_ONLY(replaces && making->from->options.bytes == NULL &&
-                    making->from->options.read == NULL &&
+    if (NATIVE_ONLY(replaces && files_is_local(making->from) &&
                     is_own_input(&making->from->in, to))) {
         return fault_set(
             fault, QRES_E_ARG,
@@ -165,7 +164,7 @@ static void find_scope(struct making *making,
                        const struct qres_compression *how) {
     const struct qres_file *from = making->from;
     struct dialect_scope *scope = &making->scope;
-    bool is_local = from->options.bytes == NULL && from->options.read == NULL;
+    bool is_local = files_is_local(from);
 
     scope->input = is_local ? from->name : "";
     scope->hints = (struct qres_text_hints){

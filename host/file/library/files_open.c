@@ -649,10 +649,6 @@ static int find_member_reader(struct qres_file *file,
     return fault->result;
 }
 
-static bool is_local(const struct qres_file *file) {
-    return file->options.bytes == NULL && file->options.read == NULL;
-}
-
 struct qres_file *files_open_member(const char *path,
                                     const struct qres_options *options,
                                     const struct files_access *access,
@@ -673,7 +669,8 @@ struct qres_file *files_open_member(const char *path,
         free(made->loaded);
         made->loaded = NULL;
     }
-    if (fault->result == QRES_OK && access->memo != NULL && is_local(made)) {
+    if (fault->result == QRES_OK && access->memo != NULL &&
+        files_is_local(made)) {
         files_use_directory(made, access->memo);
     }
     return made;
@@ -700,7 +697,7 @@ struct qres_file *files_open(const char *path,
     if (fault->result == QRES_OK) {
         (void)find_reader(made, NULL, fault);
     }
-    if (NATIVE_ONLY(fault->result == QRES_OK && is_local(made))) {
+    if (NATIVE_ONLY(fault->result == QRES_OK && files_is_local(made))) {
         files_use_directory(made, NULL);
     }
     return made;

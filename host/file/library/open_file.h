@@ -108,6 +108,11 @@ struct qres_file {
     const char *blamed; /* the same of its prior's file; or NULL */
 };
 
+/* Whether it was opened by its path, rather than from memory or a callback. */
+static inline bool files_is_local(const struct qres_file *file) {
+    return file->options.bytes == NULL && file->options.read == NULL;
+}
+
 /* Whether a text column has numbers, as JSON strings or with few others. */
 static inline bool files_spells_numbers(const struct qres_file *file,
                                         uint32_t field) {
