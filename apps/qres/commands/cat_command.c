@@ -3,7 +3,6 @@
  *
  * Program: qres.
  */
-#include <inttypes.h>
 #include <string.h>
 #include <strings.h>
 

@@ -14,8 +14,6 @@
 #include "bottleneck_gene.h"
 #include "choices.h"
 #include "interrupt.h"
-#include "qres-files.h"
-#include "say_counts.h"
 
 /* ---- what a gene is ----------------------------------------------------- */
 

@@ -4,7 +4,6 @@
  * Program: qres.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "analysis_drawing.h"

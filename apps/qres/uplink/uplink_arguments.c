@@ -5,12 +5,10 @@
  */
 #include "uplink_arguments.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base_collections.h"
 #include "choices.h"
-#include "say_counts.h"
 
 #define LOSS_MAX        0.99
 #define RING_PER_COLUMN 10 /* bytes that qres_uplink.h requires */

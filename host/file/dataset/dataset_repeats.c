@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "file_dataset_private.h"
-#include "appender_copy.h"
 
 /*
  * Two sensors may well agree in fewer rows, or throughout a night. The second

@@ -4,11 +4,8 @@
  * Module: file/dataset.
  */
 #include "file_dataset_private.h"
-#include "files_row_time.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "arrow_data.h"
 #include "column_role.h"

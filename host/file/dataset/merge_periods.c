@@ -4,7 +4,6 @@
  * Module: file/dataset. Spec: spec/inference.md 10.1.
  */
 #include <inttypes.h>
-#include <string.h>
 
 #include "file_dataset_private.h"
 

@@ -4,7 +4,6 @@
  * Module: file/library; public header: qres-scan.h. Spec: spec/table.md 11.1.
  * Whatever cannot be proved is reported as unknown.
  */
-#include <string.h>
 
 #include "file_library_private.h"
 #include "files_rows.h"

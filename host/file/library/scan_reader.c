@@ -6,7 +6,6 @@
 #include "scan_reader.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "files_rows.h"
 #include "open_file.h"

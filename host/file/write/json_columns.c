@@ -7,7 +7,6 @@
 
 #include <string.h>
 
-#include "base_json.h"
 #include "fault.h"
 #include "packer.h"
 

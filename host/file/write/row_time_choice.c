@@ -6,7 +6,6 @@
  */
 #include "row_time_choice.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>

@@ -4,7 +4,6 @@
  * Module: file/write. Spec: spec/inference.md 7.4.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "fault.h"
 #include "file_write_private.h"
