@@ -71,7 +71,7 @@ class SwarmTimeoutError(QresError, TimeoutError):
 
 
 class Notice(UserWarning):
-    """A warning that a call succeeded with a caveat, such as skipped rows."""
+    """A warning that a call succeeded with a caveat, such as lost attributes."""
 
 
 @contextlib.contextmanager
