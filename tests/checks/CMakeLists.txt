@@ -61,6 +61,8 @@ qres_test(check.fetch_data GROUP lint LABELS check
 qres_test(check.script GROUP lint LABELS check
   COMMAND ${Python3_EXECUTABLE}
           ${CMAKE_CURRENT_SOURCE_DIR}/test_check_script.py)
+qres_test(check.warnings GROUP lint LABELS check
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_warnings.py)
 qres_test(check.size_report GROUP lint LABELS check
   COMMAND ${Python3_EXECUTABLE}
           ${CMAKE_CURRENT_SOURCE_DIR}/test_size_report.py)

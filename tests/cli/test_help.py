@@ -24,7 +24,8 @@ RAW = bytes(0 if i % 4 else 20 + i * i // 64 % 13 + i // 200 % 60 for i in range
 # Shell commands that create what the examples of a command assume to exist.
 SETUP = {
     **{f"qres {command}": "qres compress weather.csv"
-       for command in ("decompress", "append", "merge", "info", "verify", "cat")},
+       for command in ("decompress", "merge", "info", "verify", "cat")},
+    "qres append": "qres compress day1.csv -o weather.qres",
     "qres query": "qresd --stdin oven <weather.csv; "
                   "echo 'plugs,device=plug1 power=61' | qresd --stdin lines",
     "qres forecast": "qresd --stdin oven <weather.csv",

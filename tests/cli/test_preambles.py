@@ -163,7 +163,7 @@ CASES = [
          "#yr  mo dy hr mn degT m/s    hPa  degC\n",
          "2025 06 13 00 {i:0>2} {n:>3}  {a} {b:>6}  {a}",
          "YY|MM|DD|hh|mm|WDIR|WSPD|PRES|ATMP",
-         units="yr|mo|dy|hr|mn|degT|m/s|hPa|degC"),
+         units="yr|mo|dy|hr|mn|degT|m/s|hPa|degC", rows=30),
     Case("biologic", "EC-Lab ASCII FILE\nNb header lines : 9\n\n"
          "Run on channel : 1\nElectrode area : 0,001 cm2\n"
          "Ns                  0                   1\n"
@@ -198,7 +198,7 @@ CASES = [
          "GHI (W/m^2),GHI source,GHI uncert (%)\n",
          "01/13/1997,00:{i:0>2},{n},1,0",
          "Date (MM/DD/YYYY)|Time (HH:MM)|GHI (W/m^2)|GHI source|"
-         "GHI uncert (%)"),
+         "GHI uncert (%)", rows=30),
     Case("srml", "90001\t2025\t1000\t0\t2010\t0\n", "1\t{i}\t{n}\t12\t{n}\t12",
          ""),
     Case("pvsyst", "36,0.005,-0.07,Demo module\n60,12\n",

@@ -25,7 +25,7 @@ merge --json a.qres b.qres --sort --unique
 merge a.qres -o b.qres
 merge none.qres
 merge --json a.qres --delete --from 2026-01-01T01:00 --to 2026-01-01T02:00
-merge --json a.qres merged.csv --replace
+merge --json a.qres added.csv --replace --from 2026-01-01 --to 2026-01-02
 merge a.qres --delete
 info --json stored/files/signals.csv.qres stored/files/typed.csv.qres
 cat stored/files/sites --filename --partitions none

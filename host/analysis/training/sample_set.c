@@ -165,8 +165,10 @@ static int load_numeric_times(struct number_table *table, uint32_t field,
 static int load_series(struct number_table *table, struct u32_array *fields,
                        struct fault *fault) {
     for (uint32_t i = 0; i < table->field_count; i++) {
+        /* Numbers with a few other cells are a series; JSON strings are not. */
         if (table->fields[i].kind < QRES_TEXT ||
-            files_spells_numbers(table->file, i)) {
+            (files_spells_numbers(table->file, i) &&
+             file_meanings_of(&table->file->printer.meanings, i)->mixed)) {
             RETURN_IF_ERROR(ARRAY_PUSH(fields, i));
         }
     }
