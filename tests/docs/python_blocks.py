@@ -31,7 +31,9 @@ SWARM_PAGES = ("docs/guides/train-your-own-model.md", "docs/guides/run-a-flower-
 
 @contextlib.contextmanager
 def supply_fleet_file(_):
-    qres.write("fleet.qres", qres.open("samples/fleet.csv"))
+    # One date of the sample does not exist, and becomes null.
+    table = qres.open("samples/fleet.csv", column_types={"time": "time"})
+    qres.write("fleet.qres", table)
     yield
 
 

@@ -91,6 +91,27 @@ static bool strip_record(struct qres_buffer *file) {
     return true;
 }
 
+static void note_open_dates(void *context, const struct qres_error *notice) {
+    *(bool *)context |= strstr(notice->text, "its dates match both") != NULL;
+}
+
+/* A record cannot tell that a column is text because its dates are open. */
+static bool has_open_dates(const struct qres_buffer *bytes) {
+    bool is_open = false;
+    const struct qres_options options = {.bytes = bytes->data,
+                                         .size = bytes->size,
+                                         .notice = note_open_dates,
+                                         .context = &is_open};
+    struct qres_buffer text = {0};
+    struct qres_file *file;
+
+    insist(qres_open(&file, NULL, &options, NULL) == QRES_OK, "cannot open");
+    (void)qres_file_export(file, NULL, QRES_NPY, collect, &text, NULL);
+    qres_buffer_free(&text);
+    qres_file_close(file);
+    return is_open;
+}
+
 static const char *compare(const struct qres_buffer *file, const char *path) {
     const struct qres_options options = {.bytes = file->data,
                                          .size = file->size};
@@ -118,7 +139,10 @@ static const char *compare(const struct qres_buffer *file, const char *path) {
         qres_buffer_free(&inferred);
     }
     qres_buffer_free(&stripped);
-    return is_recorded ? "recorded" : "inferred";
+    if (is_recorded) {
+        return "recorded";
+    }
+    return has_open_dates(file) ? "ambiguous" : "inferred";
 }
 
 /* Adds the chunks for one input to `file`; false if the input is refused. */

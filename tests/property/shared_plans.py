@@ -53,8 +53,8 @@ SIZES |= {"refers_to", "coded_as"}
 def make_rows(draw, width, count):
     """The columns are related, and most keep their usual format."""
     time_format = draw.choice(TIMES + 2 * TIMES[3:4])
-    # Only the later start leaves no doubt about the order of day and month.
-    start = datetime(2025, 3, draw.choice((4, 20)), tzinfo=UTC)
+    # Each file proves its order of day and month, or its neighbours would decide it.
+    start = datetime(2025, 3, draw.choice((14, 20)), tzinfo=UTC)
     usual = [NUMBERS[i % 2] for i in range(width - 1)]
     formats = [draw.choice((form,) * 20 + NUMBERS) for form in usual]
     null, null_rate = draw.choice(NULLS), draw.choice((0, 0, 0, 0.05, 1))

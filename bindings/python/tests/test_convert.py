@@ -193,7 +193,7 @@ def test_refusals():
     fails(3, "use -f to overwrite", "a.parquet", "old.xlsx")
     fails(3, "No such file", "none", "a.qres")
     fails(3, "directory does not exist", "a.parquet", "none/a.qres")
-    fails(2, "also the input", ".", "a.parquet", "-f")
+    fails(2, "inside the input", ".", "a.parquet", "-f")
     fails(2, "unknown output format", "a.parquet", "a.xls")
     fails(2, "also the input", "a.parquet", "./a.parquet", "-f")
     fails(2, "--sheet applies only to .xlsx", "a.parquet", "a.qres", "--sheet", "1")

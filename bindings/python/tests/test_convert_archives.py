@@ -148,8 +148,10 @@ def test_parquet_files_get_common_types():
     assert pq.read_table("lake")["v"].to_pylist() == [None, 1, 1]
     fails(qres.UsageError, "inside the input", qres.convert, "d", "d/lake")
     Path("d/3.csv").write_text("n,v\n" + "1,2\n" * 99 + "1,2,3,4,5\n" + "1,2\n" * 99)
+    fails(qres.DataError, "line 101 is malformed", qres.convert, "d", "a.parquet")
+    assert not os.path.exists("a.parquet")
     with warns("malformed"):
-        assert not qres.convert("d", "a.parquet").is_complete
+        assert qres.convert("d", "a.parquet", partial=True).rows == 201
 
 
 def test_an_export_has_one_schema():
@@ -402,10 +404,12 @@ def test_a_copy_reports_lost_offsets():
     qres.write("winter.qres", qres.open(["months/0.csv", "months/2.csv"]))
     for name, differs in (("months/0.csv", False), ("months/1.csv", True),
                           ("year.csv", True)):
-        said = subprocess.check_output([QRES, "append", "winter.qres", name],
+        # The rows repeat stored ones, which must be forced.
+        said = subprocess.check_output([QRES, "append", "-f", "winter.qres", name],
                                        stderr=subprocess.STDOUT, text=True)
-        for text in (said, notices(qres.append, "winter.qres", qres.open(name)),
-                     notices(qres.merge, "winter.qres", name)):
+        for text in (said,
+                     notices(qres.append, "winter.qres", qres.open(name), force=True),
+                     notices(qres.merge, "winter.qres", name, replace=True)):
             assert ("several UTC" in text) == differs, (name, text)
     with contextlib.suppress(qres.Notice):
         qres.append("new.qres", qres.open("year.csv"))

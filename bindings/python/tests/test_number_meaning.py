@@ -168,7 +168,7 @@ def test_files_with_different_units_give_text(tmp_path):
     cells = ["20.3 kW", "20.4 kW", "20100 W", "20200 W"]
     paths = two_days(tmp_path, cells[:2], cells[2:])
     for read in READERS:
-        with noticed("unit"):
+        with noticed("kW in earlier files but W in this file"):
             table = qres.open(paths)
         assert read(table, "v") == cells
         assert read(pickle.loads(pickle.dumps(table)), "v") == cells

@@ -110,7 +110,6 @@ class Sample:
         self.root, self.parquet = directory / "qres", directory / "parquet"
         self.keys = {key: KEYS[key] for key in draw.permutation(list(KEYS))[
             :draw.integers(4)].tolist()}
-        self.warned = set()
         self.rows = pl.DataFrame(schema={**STORED, **self.keys, "filename": pl.String})
         for number, (parts, values) in enumerate(random_places(draw, self.keys)):
             self.add_file(draw, number, parts, values)
@@ -133,7 +132,6 @@ class Sample:
             frame = frame.with_columns(frame[name].scatter(row, None))
         if number and "state" in frame and draw.random() < 0.2:
             written = written.rename({"state": "State"})
-            self.warned.add("state")
         stem, twin = (top.joinpath(*parts, f"{number:02}")
                       for top in (self.root, self.parquet))
         for one in stem, twin:
@@ -246,23 +244,15 @@ def collected_warnings():
                               if one.category is qres.Notice)]
 
 
-@contextlib.contextmanager
-def warnings_about(columns, what):
-    with collected_warnings() as texts:
-        yield
-    named = {next((name for name in STORED if f'"{name}"' in text), text)
-             for text in texts}
-    assert named == columns, (what, columns, texts)
-
-
 def check_tables(sample):
     same_rows(read_with_c(sample.root), sample.rows, "C")
     printed = command("cat", "--csv", "--filename", sample.root)
     same_rows(pl.read_csv(io.StringIO(printed), schema_overrides=sample.rows.schema),
               sample.rows, "qres cat")
     for name, read in READERS.items():
-        with warnings_about(sample.warned, name):
+        with collected_warnings() as texts:
             same_rows(read(sample.root), sample.rows, name)
+        assert not texts, (name, texts)
 
 
 # ---- queries ----------------------------------------------------------------

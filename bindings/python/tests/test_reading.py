@@ -102,9 +102,15 @@ def test_files_with_different_types(directory):
     qres.write(directory / "both.qres", table)
     same(read(directory / "both.qres"), table.to_pandas())
     times = pd.Series(pd.date_range("2025", periods=1))
-    with noticed("time zone"):
-        table = open_parts(directory, {"t": times}, {"t": times.dt.tz_localize("CET")})
-    assert table.to_pandas()["t"].dt.hour.tolist() == [1, 0]
+    table = open_parts(directory, {"t": times, "v": [1]},
+                       {"t": times.dt.tz_localize("CET"), "v": [2]})
+    assert table["v"].tolist() == [1, 2]
+    try:
+        table.to_pandas()
+    except qres.DataError as error:
+        assert "time zone" in str(error), error
+    else:
+        raise AssertionError("times with and without a zone were mixed")
 
 
 # ---- write-ahead logs -------------------------------------------------------

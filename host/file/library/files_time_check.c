@@ -377,8 +377,10 @@ static bool has_plain_times(const struct qres_file *file,
     if (trial == NULL) {
         return starts_plainly(file, times->key.columns[0]);
     }
+    /* Falling times have no recorded gap. */
     return (trial->rises == 0) != (trial->falls == 0) &&
-           (trial->distinct == trial->known || trial->gap < RANGE_DAY_NS / 2);
+           (trial->distinct == trial->known ||
+            (trial->gap != 0 && trial->gap < RANGE_DAY_NS / 2));
 }
 
 int files_check_query(const struct print_job *job, struct fault *fault) {
