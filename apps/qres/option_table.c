@@ -515,11 +515,12 @@ static const struct cli_option last_option_table[] = {
      "and symbolic links",
      FIELD(recursive), KNOWN_BY(VERIFY) | KNOWN_BY(INFO), 'r', OPTION_FLAG},
     {"force", NULL, NULL,
-     "also append rows that repeat stored ones or have no usable timestamp",
+     "also append rows that repeat stored ones or have no usable timestamp, "
+     "and to a truncated file",
      FIELD(force), KNOWN_BY(APPEND), 'f', OPTION_FLAG},
     {"force", NULL, NULL,
-     "overwrite OUT; also add rows to FILE that repeat stored ones or have no "
-     "usable timestamp",
+     "overwrite OUT; also accept rows that repeat those of FILE or of its "
+     "directory, or have no usable timestamp",
      FIELD(force), KNOWN_BY(MERGE), 'f', OPTION_FLAG},
     {"force", NULL, NULL, "overwrite existing files", FIELD(force), WRITERS,
      'f', OPTION_FLAG},

@@ -201,6 +201,7 @@ int anomaly_scan_open(struct anomaly_scan **, const struct anomaly_request *,
                       struct qres_error *);
 void anomaly_scan_close(struct anomaly_scan *);
 int files_reach_end(const struct qres_file *file, struct qres_error *error);
+_Bool files_was_appended(const struct qres_file *file);
 _Bool dataset_may_have_grown(const struct qres_file *file);
 struct array_call {
     int (*progress)(void *, uint64_t, uint64_t);
@@ -290,6 +291,10 @@ static int files_reach_end(const struct qres_file *file, struct qres_error *erro
 
     (void)files_check_end(file, &fault);
     return files_fail_at(file, &fault, error);
+}
+
+static _Bool files_was_appended(const struct qres_file *file) {
+    return file->printer.index.is_appended;
 }
 
 /* How the numbers in a column of a text table are written. */

@@ -284,7 +284,7 @@ def doubtful_zones_delete_nothing(root):
         refused(root, f"merge {line}", 2, "UTC offset")
     merge(root, f"a.qres --delete --to {stamp(11)}")
     refused(root, "merge a.qres b.csv --sort", 2, "UTC offset")
-    merge(root, "a.qres b.csv")
+    merge(root, "-f a.qres b.csv")
     assert {row["v"] for row in records(root)} == {11, 12, 99}
 
 
@@ -343,7 +343,7 @@ def an_interval_is_selected_by_its_start(root):
         store(root, "a", timed_rows(head, (0, 1), (1, 2), (2, 3), (3, 4)))
         store(root, "b", timed_rows(head, (2, 4)))
         for words in f"--delete --to {stamp(1)}", "b.csv --replace":
-            assert "rows were selected by" in merge(root, f"-q a.qres {words}")["said"]
+            assert merge(root, f"a.qres {words}")["time_column"] == head.split(",")[0]
         assert text(root) == timed_rows(head, (1, 2), (2, 4), (3, 4))
     for head in "end,start,v\n", "start,received,v\n":
         store(root, "a", timed_rows(head, (0, 1), (1, 2), (2, 3)))
@@ -361,7 +361,7 @@ def intervals_are_found_by_names_or_values(root):
     for names, hours in cases:
         head = names + ",v\n"
         store(root, "a", timed_rows(head, *hours), "--group 3")
-        assert "rows were selected by" in merge(root, "-q " + deletion)["said"], names
+        assert merge(root, deletion)["time_column"] == names.split(",")[0], names
         assert text(root) == timed_rows(head, *(row for row in hours if row[0]))
     for names, hours in (("t0,t1", apart), ("t1,t0", [row[::-1] for row in adjoining]),
                          ("sent,received", adjoining), ("issued,valid", adjoining)):
@@ -465,7 +465,7 @@ def join_tells_rows_from_headers_in_tiny_files(root):
     one, two = rows([1]), rows([2])
     for first, second, expected in (
             (one, f"{HEAD}---,---\n{two}{HEAD}{two}",
-             f"{one}{HEAD}---,---\n{two}{two}"),
+             f"{one}{HEAD}{two}{two}"),
             (one, f"{HEAD}s,degC\n{two}" * 2, f"{one}{HEAD}s,degC\n{two}{two}"),
             ("time,v,w\n" + rows([1], "{t},1,2\n"), "time,v,w\n" + two[:-1],
              f"time,v,w\n{stamp(1)},1,2\n{two[:-1]},\n")):
@@ -511,9 +511,12 @@ def an_output_among_its_inputs_is_not_merged_by_accident(root):
         store(root, f"logs/{i}", HEAD + rows(range(9 * i, 9 * i + 9)))
     assert "twice" not in merge(root, "logs -o a.qres")["said"]
     refused(root, "merge a.qres logs", 4, "repeat stored ones")
-    assert "read twice" in merge(root, "logs -o logs/all.qres")["said"]
+    refused(root, "merge logs -o logs/all.qres", 2, "twice")
+    refused(root, "merge logs/0.qres logs/1.qres logs/2.qres --unique", 2, "repeat the")
+    merge(root, "logs -fo logs/all.qres")
     refused(root, "merge logs -fo logs/all.qres", 2, "also among")
-    assert merge(root, "logs/all.qres logs --unique")["duplicate_rows"] == 27
+    refused(root, "merge logs/all.qres logs --unique", 2, "twice")
+    assert merge(root, "-f logs/all.qres logs --unique")["duplicate_rows"] == 27
     merge(root, f"a.qres logs/*.csv --replace --from {stamp(0)}")
     assert text(root) == text(root, "logs/all") == HEAD + rows(range(27))
 
@@ -880,6 +883,19 @@ def a_join_keeps_an_unfinished_line(root):
         assert len(records(root, "c")) == 18
 
 
+def a_merge_keeps_notes_and_an_unfinished_line(root):
+    head, form = "time,v,w\n", "{t},{h}.5,1\n"
+    store(root, "b", "time,x\n" + rows([30]))
+    for end in f"{stamp(20)},2", f'{stamp(20)},"2', "Total,5,1":
+        for words in "--sort", f"--delete --to {stamp(1)}", "b.csv":
+            store(root, "a", head + rows(range(9, 20), form) + "# gain=2\n"
+                  + rows(range(9), form) + end)
+            merge(root, f"a.qres {words}")
+            assert "# gain=2\n" in text(root), text(root)
+            assert end in text(root).replace('""', '"'), text(root)
+            assert len(records(root)) == 20 - ("delete" in words) + ("b." in words)
+
+
 def a_new_row_among_parallel_files_is_refused(root):
     head = "time,pump,v\n"
     for pump in "ab":
@@ -982,6 +998,7 @@ CASES = (
     files_of_two_sensors_are_not_made_unique_silently,
     a_locked_file_of_a_directory_is_named,
     a_join_keeps_an_unfinished_line,
+    a_merge_keeps_notes_and_an_unfinished_line,
     a_new_row_among_parallel_files_is_refused,
     a_merge_without_a_change_keeps_the_text,
     the_state_of_a_recorder_is_refused,

@@ -53,6 +53,13 @@ static int open_file(struct appending *task, const char *path,
     if (result == QRES_OK) {
         result = append_job_open(&task->job, &task->file, task->prior, fault);
     }
+    /* An append that was killed leaves an earlier END; anything else is cut. */
+    if (result == QRES_OK && !task->job.index.is_complete &&
+        !task->job.index.is_appended && !task->options->force) {
+        return fault_at(fault, QRES_E_END, task->job.index.end,
+                        "truncated file; restore it from a backup, or append "
+                        "to its intact rows with --force");
+    }
     return result == QRES_OK
                ? output_append(&task->out, path, task->job.index.end, fault)
                : result;
@@ -202,10 +209,10 @@ static int append_and_report(struct appending *task, struct fault *fault) {
         open_file(task, merge != NULL ? merge_copy_path(merge) : path, fault));
     task->file.name = path;
     task->attempts->dropped_size += task->file.size - task->job.index.end;
-    if (task->job.index.end != task->file.size && !options->quiet) {
-        say("%s: file was truncated; discarded %" PRIu64
-            " bytes of an incomplete chunk at byte %" PRIu64,
-            path, task->file.size - task->job.index.end, task->job.index.end);
+    if (!task->job.index.is_complete && !options->quiet) {
+        say("%s: an earlier append was interrupted, or the file was truncated; "
+            "the new rows follow its %" PRIu64 " intact rows",
+            path, task->job.index.rows);
     }
     task->blamed = options->operands[1];
     RETURN_IF_ERROR(add_rows(task, task->blamed, &counts, fault));

@@ -210,8 +210,8 @@ def merge(path: PathLike, *inputs: PathLike, output: Optional[PathLike] = None,
         key: The columns that identify a row besides its timestamp. Implies `update`.
         dry_run: Whether to compute the result without changing any file.
         level: Compression level, as for `write`. `"quick"` is kept by default.
-        replace: Whether to overwrite an existing `output`, and to add rows to `path`
-            that `append` accepts only with `force`.
+        replace: Whether to overwrite an existing `output`, to write into a directory
+            that is an input, and to add rows that `append` accepts only with `force`.
         time: The timestamp column, as for `open`. The result stores it.
         time_format: The timestamp format, as for `open`. The result stores it.
         header: The header line of text inputs, as for `open`.

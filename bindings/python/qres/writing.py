@@ -285,13 +285,17 @@ def sink_polars(frame: Any, path: Target, **options: Any) -> None:
     write(path, frame, **options)
 
 
-def report_truncation(path: PathLike) -> None:
-    """Appending completes the file, so that no reader would notice it later."""
+def check_end(path: PathLike, force: bool) -> None:
+    """Appending completes the file, so that no reader would notice a cut later."""
     with append_target(path) as file:
-        if file and lib.qres_file_info(file.file).field_count and lib.files_reach_end(
-                file.file, ffi.NULL):
-            notify(f"{file.path}: the file was truncated; the new rows follow its "
-                   f"{count_rows(path)} intact rows")
+        if not (file and lib.qres_file_info(file.file).field_count
+                and lib.files_reach_end(file.file, ffi.NULL)):
+            return
+        if not (force or lib.files_was_appended(file.file)):
+            raise DataError(f"{file.path}: truncated file; restore it from a backup, "
+                            "or append to its intact rows with force=True")
+        notify(f"{file.path}: an earlier append was interrupted, or the file was "
+               f"truncated; the new rows follow its {count_rows(path)} intact rows")
 
 
 def count_rows(path: PathLike) -> int:
@@ -343,7 +347,7 @@ def append(path: PathLike, frame: Any, *, add_columns: bool = False,
         time: The timestamp column of a new file, as for `write`. An existing file must
             already use it.
         force: Whether to append rows that repeat stored ones or have no usable
-            timestamp, instead of failing.
+            timestamp, and to a truncated file, instead of failing.
 
     Raises:
         UsageError: An argument is invalid, or a value does not fit the type of its
@@ -361,6 +365,6 @@ def append(path: PathLike, frame: Any, *, add_columns: bool = False,
                 max_error, threads, progress, time=time)
         else:
             check_same_time(local, name, time)
-            report_truncation(local)
+            check_end(local, force)
             put(local, rows, lib.QRES_APPEND, level, max_error, threads, progress,
                 add_columns, check=ffi.NULL if force else lib.dataset_check_growth)

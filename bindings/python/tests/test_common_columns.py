@@ -166,7 +166,8 @@ def test_an_index_that_is_not_a_range_is_data(directory):
             same(way(hours(2), hours(4)[2:].set_axis(index)).to_pandas(), hours(4))
     parts = hours(2), hours(4)[2:].set_axis([2, 2004])
     expected = [None, None, 2, 2004]
-    assert merged(write_parts(*parts)).to_arrow()["index"].to_pylist() == expected
+    for way in WAYS[:2]:
+        assert way(*parts).to_arrow()["index"].to_pylist() == expected
     qres.write("a.qres", parts[0])
     with rejected(directory, "reset_index(drop=True)"):
         qres.append("a.qres", parts[1])

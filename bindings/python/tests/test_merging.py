@@ -302,9 +302,14 @@ def test_directories_and_urls_keep_their_keys(directory):
         assert qres.merge(target, f"{top}h", unique=True).duplicate_rows == 72
         qres.merge(target, delete_range=("2025-06-03", None))
         same(read(target), expected[:48])
-        with noticed(f"files of {top}{'/' if top else ''}h,"):
-            assert qres.merge(f"{top}h", output=f"{top}h/all.qres",
-                              hive_partitioning=False).column_count == 2
+        inside = {"output": f"{top}h/all.qres", "hive_partitioning": False}
+        try:
+            qres.merge(f"{top}h", **inside)
+        except qres.UsageError as error:
+            assert f"is in {top}{'/' if top else ''}h," in str(error), error
+        else:
+            raise AssertionError("the directory has its rows twice")
+        assert qres.merge(f"{top}h", replace=True, **inside).column_count == 2
 
 
 def test_a_url_is_not_overwritten_by_accident(directory):

@@ -156,6 +156,16 @@ def test_cut_file(folder):
     assert len(said) == 1 and f"{rows} intact rows" in str(said[0].message)
     assert said[0].filename == __file__
     assert len(qres.open(path)) == rows + 2
+    qres.write(path, {"a": np.arange(1000)})
+    path.write_bytes(cut := path.read_bytes()[:-3])
+    try:
+        qres.append(path, {"a": [1]})
+    except qres.DataError as error:
+        assert "force=True" in str(error), error
+    assert path.read_bytes() == cut
+    with warnings.catch_warnings(action="ignore"):
+        qres.append(path, {"a": [1]}, force=True)
+    assert len(qres.open(path)) == 1001
 
 
 def test_kinds_stay(folder):

@@ -103,12 +103,10 @@ def test_an_interval_is_selected_by_its_start(tmp_path):
     path, ends = tmp_path / "a.qres", TIMES + pd.Timedelta(minutes=30)
     deletion = {"delete_range": (None, "2025-06-13 00:10")}
     qres.write(path, frame_of(start=TIMES, end=ends))
-    with noticed('selected by "start"'):
-        qres.merge(path, **deletion)
+    assert qres.merge(path, **deletion).time_column == "start"
     check(path, 1)
     qres.write(path, frame_of(t0=TIMES, t1=TIMES + pd.Timedelta(hours=1), site="a"))
-    with noticed('selected by "t0"'):
-        qres.merge(path, **deletion)
+    assert qres.merge(path, **deletion).time_column == "t0"
     check(path, 1)
     for measured in LATER, LATER.astype(str):
         qres.write(path, frame_of(start=TIMES, measured=measured, end=ends))

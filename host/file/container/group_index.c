@@ -286,6 +286,7 @@ int group_index_read(struct group_index *index, const struct input *in,
         group_index_free(index);
         index->end = QRES_MAGIC_SIZE;
         result = walk_heads(index, in, in->size, fault);
+        index->is_appended |= index->is_complete && index->end != in->size;
         index->is_complete = index->is_complete && index->end == in->size;
         index->is_damaged =
             index->end != in->size &&

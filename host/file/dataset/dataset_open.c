@@ -411,27 +411,6 @@ static void note_time_columns(struct qres_dataset *dataset,
     }
 }
 
-static void note_lost_index(struct qres_dataset *dataset,
-                            const struct dataset_file *file) {
-    struct dataset_schema *schema = &dataset->schema;
-    uint32_t field = frame_note_row_numbers(file->open);
-
-    if (field == COLUMN_NONE || schema->is_fixed ||
-        schema->lost_index_path != NULL) {
-        return;
-    }
-    for (size_t i = 0; i < file->columns.count; i++) {
-        if (file->columns.items[i] == field + 1) {
-            return;
-        }
-    }
-    if (frame_note_loses_index(file->open, dataset->info.row_count -
-                                               file->open->info.row_count)) {
-        schema->lost_index_path =
-            batch_schema_keep(&schema->strings, file->path, strlen(file->path));
-    }
-}
-
 /* Keeps the file for scans, or closes it and keeps only its statistics. */
 static int keep_or_close(struct dataset_loader *loader, size_t index) {
     struct qres_dataset *dataset = loader->dataset;
@@ -476,7 +455,6 @@ static int examine_file(struct dataset_loader *loader, size_t index) {
         file->open->printer.source.kind == SOURCE_TYPED &&
         files_find_zone(file->open, (char[FILES_ZONE_SIZE]){0});
     note_time_columns(dataset, file->open);
-    note_lost_index(dataset, file);
     header_cache_update(&loader->header, &file->open->qres,
                         &file->open->printer.meanings.known);
     file->is_text = file->open->is_foreign;

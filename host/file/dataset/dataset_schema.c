@@ -308,13 +308,6 @@ int dataset_schema_report(struct qres_dataset *dataset) {
                          traits->type.name, traits->type.text);
         }
     }
-    if (dataset->schema.lost_index_path != NULL) {
-        dataset_warn(
-            dataset, dataset->schema.lost_index_path,
-            DATASET_WARNING
-            "its unnamed index is omitted, because the first file has none; to "
-            "keep it, name the index or list this file first");
-    }
     return QRES_OK;
 }
 
@@ -615,7 +608,9 @@ int dataset_schema_add(struct dataset_schema *schema,
 
         if (i == numbers &&
             column_union_find(&schema->names, qres_cell_of(name),
-                              NAMES_EXACT) == COLUMN_NONE) {
+                              NAMES_EXACT) == COLUMN_NONE &&
+            (schema->is_fixed ||
+             !frame_note_loses_index(file, schema->row_count))) {
             continue;
         }
         RETURN_IF_ERROR(match_column(schema, name, is_alone, &at));
@@ -647,6 +642,7 @@ int dataset_schema_add(struct dataset_schema *schema,
         }
         merge_column(column, i, is_null[i], is_alone);
     }
+    schema->row_count += file->info.row_count;
     return schema->strings.lacks_memory ? QRES_E_MEMORY : QRES_OK;
 }
 
@@ -656,7 +652,7 @@ void dataset_schema_clear(struct dataset_schema *schema) {
     ARRAY_FREE(&schema->types);
     ARRAY_FREE(&schema->traits);
     schema->is_stale = false;
-    schema->lost_index_path = NULL;
+    schema->row_count = 0;
 }
 
 void dataset_schema_free(struct dataset_schema *schema) {

@@ -258,13 +258,18 @@ static int find_repeats(struct repeat_check *check,
     return QRES_OK;
 }
 
-/* Equal rows at one timestamp may be readings, unless nothing else is new. */
+/*
+ * Equal rows at one timestamp may be readings if the new rows have only that
+ * timestamp or have equal rows too, unless nothing else is new.
+ */
 static bool repeats_rows(const struct qres_file *file, uint64_t first_row,
                          const struct time_span *added) {
     static const struct qres_selection all;
     struct group_times_array groups = {0};
     struct repeat_check check = {0};
     struct fault ignored = {0};
+    bool may_be_equal =
+        qres_moment_utc(&added->first) == qres_moment_utc(&added->last);
     size_t known = 0;
     bool repeats = false;
 
@@ -272,12 +277,14 @@ static bool repeats_rows(const struct qres_file *file, uint64_t first_row,
         files_rows_open(file, &all, false, &check.rows, &ignored) == QRES_OK &&
         find_repeats(&check, &groups, first_row, added) == QRES_OK) {
         ARRAY_SORT(&check.repeated, compare_u64s);
-        while (known < check.added.count &&
-               contains_hash(&check.repeated, check.added.items[known])) {
-            known++;
+        for (size_t i = 0; i < check.added.count; i++) {
+            const uint64_t *hash = &check.added.items[i];
+
+            known += contains_hash(&check.repeated, *hash);
+            may_be_equal |= i != 0 && hash[-1] == *hash;
         }
         repeats = check.has_several_times ||
-                  (known != 0 && known == check.added.count);
+                  (known != 0 && (!may_be_equal || known == check.added.count));
     }
     qres_rows_close(check.rows);
     ARRAY_FREE(&groups);

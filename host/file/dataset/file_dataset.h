@@ -153,8 +153,8 @@ struct dataset_schema {
     bool finds_nulls; /* in typed tables, which may require decoding them */
     /* `distinct` or `finds_nulls` came too late: clear it and add all again. */
     bool is_stale;
-    const char *lost_index_path; /* see frame_note_loses_index; or NULL */
-    bool is_fixed;               /* by a preset */
+    uint64_t row_count; /* of the files so far */
+    bool is_fixed;      /* by a preset */
     struct batch_schema strings;
 };
 

@@ -387,9 +387,7 @@ struct merge_job {
 
 /* Sets `inputs` and `keys`, which also become the fields of the request. */
 int merge_list_inputs(struct merge_job *merge);
-/* After the commit: warns if readers may now find rows twice. */
-void merge_note_repeated_rows(struct merge_job *merge);
-/* Refuses a deletion in place whose inputs are in the same directory. */
+/* Refuses to repeat rows in a directory that seems to be one table. */
 int merge_check_neighbours(struct merge_job *merge);
 /* Whether two paths differ only in file names, numbers and partitions. */
 bool merge_are_in_one_table(const char *a, const char *b);

@@ -218,14 +218,11 @@ static int route_input(struct directory_merge *task, const char *path) {
 static int check_operand(struct merge_job *merge, const char *path) {
     struct platform_status status;
     char *real[2] = {platform_real_path(merge->root), platform_real_path(path)};
-    bool is_beside = false;
     bool is_part = false;
 
     if (real[0] != NULL && real[1] != NULL &&
         platform_stat(path, &status) == 0 &&
         status.kind == PLATFORM_DIRECTORY) {
-        is_beside = platform_base_name(path) != path &&
-                    merge_are_in_one_table(real[0], real[1]);
         is_part = merge_are_in_one_table(STATE_PATH("%s/", real[0]),
                                          STATE_PATH("%s/", real[1]));
     }
@@ -237,13 +234,7 @@ static int check_operand(struct merge_job *merge, const char *path) {
                          "name only the directory that contains them",
                          path);
     }
-    return !is_beside ? QRES_OK
-                      : merge_notice(merge,
-                                     DATASET_WARNING
-                                     "received the rows of %.120s, which is "
-                                     "unchanged, so readers of their parent "
-                                     "directory find them twice",
-                                     path);
+    return QRES_OK;
 }
 
 static int route_inputs(struct directory_merge *task,

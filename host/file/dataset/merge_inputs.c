@@ -479,13 +479,10 @@ bool merge_are_in_one_table(const char *a, const char *b) {
     return a == ends[0] && b == ends[1];
 }
 
-/*
- * A further .qres file that readers of the directory still find; or NULL. A
- * program names its files itself, so one such file is probably a correction.
- */
-static const char *find_input_beside_target(const struct merge_job *merge) {
+/* Counts the further .qres files that readers of its directory also find. */
+static size_t count_inputs_beside_target(const struct merge_job *merge,
+                                         const char **first) {
     char *target = platform_real_path(merge->target);
-    const char *found = NULL;
     size_t count = 0;
 
     for (size_t i = merge->input_count; target != NULL && i-- != 0;) {
@@ -495,81 +492,69 @@ static const char *find_input_beside_target(const struct merge_job *merge) {
                          : NULL;
 
         if (real != NULL && merge_are_in_one_table(target, real)) {
-            found = input->path;
+            *first = input->path;
             count++;
         }
         free(real);
     }
     free(target);
-    return merge->request.is_command || (merge->is_in_place && count > 1)
-               ? found
-               : NULL;
+    return count;
+}
+
+/* A directory of the request whose readers would find the target; or NULL. */
+static const char *find_target_directory(const struct merge_job *merge) {
+    const char *name = platform_base_name(merge->target);
+    char *parent = platform_real_path(
+        STATE_PATH("%.*s.", (int)(name - merge->target), merge->target));
+    const char *found = NULL;
+
+    for (size_t i = 0; parent != NULL && i < merge->request.path_count; i++) {
+        char *real = platform_real_path(merge->request.paths[i]);
+        size_t size = real != NULL ? strlen(real) : 0;
+
+        if (real != NULL && strncmp(parent, real, size) == 0 &&
+            (parent[size] == '\0' || parent[size] == '/') && name[0] != '.' &&
+            strstr(parent + size, "/.") == NULL) {
+            found = merge->request.paths[i];
+        }
+        free(real);
+    }
+    free(parent);
+    return found;
 }
 
 int merge_check_neighbours(struct merge_job *merge) {
-    const char *beside =
-        merge->request.plan.range_action == QRES_RANGE_DELETE &&
-                merge->request.plan.replaces == 0
-            ? find_input_beside_target(merge)
-            : NULL;
+    const struct merge_request *request = &merge->request;
+    const char *path = merge->has_listing ? find_target_directory(merge) : NULL;
+    size_t count;
 
-    return beside == NULL
-               ? QRES_OK
-               : fault_set(&merge->fault, QRES_E_ARG,
-                           "would receive the rows of %.80s, which would keep "
-                           "the deleted ones; name the directory to change "
-                           "each of its files",
-                           beside);
-}
-
-/* A path of the request that lists the target among other files; or NULL. */
-static const char *find_target_listing(const struct merge_job *merge) {
-    for (size_t i = 0; merge->has_listing && i < merge->request.path_count;
-         i++) {
-        const char *const paths[] = {merge->request.paths[i], NULL};
-        struct string_array names = {0};
-        bool is_found = false;
-
-        (void)dataset_list_names(paths, NULL, &names, NULL);
-        for (size_t k = 0; names.count > 1 && k < names.count; k++) {
-            is_found =
-                is_found || are_same_files(names.items[k], merge->target);
-        }
-        string_array_free(&names);
-        if (is_found) {
-            return paths[0];
-        }
+    if (request->plan.replaces != 0 || request->adds_columns_only) {
+        return QRES_OK;
     }
-    return NULL;
-}
-
-/* The result is committed, so a lack of memory only loses a warning. */
-void merge_note_repeated_rows(struct merge_job *merge) {
-    const char *listing = find_target_listing(merge);
-    const char *beside = find_input_beside_target(merge);
-
-    /* The working directory is seldom read as one table. */
-    if (listing != NULL) {
-        (void)merge_notice(
-            merge,
-            DATASET_WARNING
-            "is now among the files of %.200s, whose rows may "
-            "therefore be read twice; move it, or delete the merged files",
-            listing);
-    } else if (beside != NULL && !merge->request.adds_columns_only &&
-               (merge->is_in_place ||
-                (merge->input_count > 1 &&
-                 platform_base_name(merge->target) != merge->target))) {
-        (void)merge_notice(
-            merge,
-            DATASET_WARNING
-            "received the rows of %.120s, which is unchanged, "
-            "so readers of the directory find them twice; remove the merged "
-            "inputs%s",
-            beside,
-            merge_removes_rows(merge) ||
-                    merge->request.plan.removes_duplicates != 0
-                ? ", or name the directory to change each of its files"
-                : "");
+    if (path != NULL) {
+        return fault_set(&merge->fault, QRES_E_ARG,
+                         "is in %.80s, whose readers would find the rows "
+                         "twice; put it elsewhere, or accept that with --force",
+                         path);
     }
+    count = merge->is_in_place ? count_inputs_beside_target(merge, &path) : 0;
+    /* A program names its files itself, so one is probably a correction. */
+    if (request->plan.range_action == QRES_RANGE_DELETE &&
+        count > (request->is_command ? 0U : 1U)) {
+        return fault_set(&merge->fault, QRES_E_ARG,
+                         "would receive the rows of %.80s, which would keep "
+                         "the deleted ones; name the directory to change "
+                         "each of its files",
+                         path);
+    }
+    /* A shell pattern gives that; the working directory is seldom a table. */
+    if (count > 1 && request->is_command &&
+        platform_base_name(merge->target) != merge->target) {
+        return fault_set(&merge->fault, QRES_E_ARG,
+                         "would repeat the rows of %.60s in their directory; "
+                         "name the directory, write elsewhere with -o, or "
+                         "accept that with --force",
+                         path);
+    }
+    return QRES_OK;
 }

@@ -402,8 +402,7 @@ static int open_merge_target(struct merge_job *merge) {
             "belongs to a recorder, whose summaries and backups do not follow "
             "this change; prefer InfluxQL's DELETE"));
     }
-    RETURN_IF_ERROR(merge->is_in_place ? merge_check_neighbours(merge)
-                                       : QRES_OK);
+    RETURN_IF_ERROR(merge_check_neighbours(merge));
     RETURN_IF_ERROR(open_merge_output(merge));
     for (size_t i = 0; i < merge->input_count; i++) {
         const struct platform_status *input = &merge->inputs[i].status;
@@ -578,9 +577,6 @@ static int commit_merge(struct merge_job *merge) {
         RETURN_IF_ERROR(merge->request.plan.is_dry_run == 0
                             ? merge_commit_version(merge)
                             : QRES_OK);
-        if (merge->request.options.notice != NULL) {
-            merge_note_repeated_rows(merge);
-        }
     }
     report_merge_result(merge);
     return QRES_OK;

@@ -22,6 +22,32 @@ struct line_assembler {
     struct qres_span *members;
 };
 
+/*
+ * Ends a line. If that makes a row of an extra, as of an unfinished line, it
+ * becomes a comment; or it is emptied if the table has none, as in JSON.
+ */
+static int end_line(const struct qres_dialect *dialect, bool is_extra,
+                    struct qres_buffer *line) {
+    const char *ending = dialect->crlf ? "\r\n" : "\n";
+    size_t marks = dialect->rewrite_kind == QRES_REWRITE_LAYOUT;
+
+    RETURN_IF_ERROR(qres_buffer_put(line, ending, strlen(ending)));
+    if (!is_extra || qres_line_is_extra(dialect, qres_buffer_view(line))) {
+        return QRES_OK;
+    }
+    while (line->data[marks] == '\x1b' || line->data[marks] == '\t') {
+        marks++;
+    }
+    RETURN_IF_ERROR(qres_buffer_put(line, "# ", 2));
+    memmove(line->data + marks + 2, line->data + marks, line->size - marks - 2);
+    memcpy(line->data + marks, "# ", 2);
+    if (qres_line_is_extra(dialect, qres_buffer_view(line))) {
+        return QRES_OK;
+    }
+    line->size = marks;
+    return qres_buffer_put(line, ending, strlen(ending));
+}
+
 static int assemble_line(void *context, uint32_t row, uint32_t column,
                          struct qres_cell cell) {
     struct line_assembler *assembler = context;
@@ -36,12 +62,8 @@ static int assemble_line(void *context, uint32_t row, uint32_t column,
         return qres_buffer_put(line, &dialect->separator, 1);
     }
     if (!is_piece && (line->size == 0 || line->data[line->size - 1] != '\n')) {
-        /* With an ending, an unfinished line would be a row: it is emptied. */
-        if (is_malformed && qres_line_is_extra(dialect, cell)) {
-            line->size = dialect->rewrite_kind == QRES_REWRITE_LAYOUT;
-        }
-        RETURN_IF_ERROR(qres_buffer_put(line, dialect->crlf ? "\r\n" : "\n",
-                                        1u + dialect->crlf));
+        RETURN_IF_ERROR(end_line(
+            dialect, is_malformed && qres_line_is_extra(dialect, cell), line));
     }
     if (is_malformed) {
         int result = qres_json_row_cut(dialect, cell, &assembler->object,
@@ -255,16 +277,23 @@ static int spool_restored(struct text_spool *spool, struct qres_cell text,
 static int spool_line(void *context, uint32_t row, struct qres_cell line,
                       bool is_malformed) {
     struct text_spool *spool = context;
+    const struct qres_dialect *dialect = &spool->groups.table.dialect;
     struct merge_bypass *bypass = spool->bypass;
 
     (void)row;
     if (bypass == NULL) {
         return spool_restored(spool, line, false);
     }
-    if (!is_malformed ||
-        qres_line_is_extra(&spool->groups.table.dialect, line)) {
-        bypass->next_row += !is_malformed;
+    if (!is_malformed) {
+        bypass->next_row++;
         return spool_restored(spool, line, false);
+    }
+    /* The join needs only later header rows and the brackets of JSON. */
+    if (qres_union_is_filler(dialect, line)) {
+        return dialect->json_depth != 0 ||
+                       dialect->rewrite_kind == QRES_REWRITE_LAYOUT
+                   ? spool_restored(spool, line, false)
+                   : QRES_OK;
     }
     RETURN_IF_ERROR(restore_syntax(spool, line, false));
     return spool->utf8.size == 0
@@ -350,7 +379,12 @@ int merge_join_file(struct joined *joined, const char *path,
     if (fault_code(fault, result) == QRES_OK) {
         (void)output_reread(&scratch, &text, fault);
     }
+    /* Then ",," is a row of nulls. */
+    joined->table.has_only_rows =
+        omitted->count != 0 || file->printer.source.kind != SOURCE_CSV ||
+        (bypass != NULL && !source_has_layouts(&file->printer.source));
     result = joined_add_text(joined, path, &text, &choice, fault);
+    joined->table.has_only_rows = false;
     table_groups_close(&spool.groups);
     rewritten_close(&spool.syntax);
     qres_buffer_free(&spool.lines);

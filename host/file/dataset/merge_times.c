@@ -366,14 +366,7 @@ static int check_rivals(struct merge_job *merge, size_t index,
     if (merge->request.plan.updates != 0 && rivals->count != 0) {
         return refuse_rival(merge, rivals->items[0]);
     }
-    return end == COLUMN_NONE
-               ? QRES_OK
-               : merge_notice(merge,
-                              DATASET_WARNING
-                              "rows were selected by \"%.80s\", not by "
-                              "\"%.80s\"; confirm or change that with --time",
-                              merge->deletion.time_name,
-                              is_rival_end ? rival : file->fields[end].name);
+    return QRES_OK;
 }
 
 int merge_try_rivals(struct merge_job *merge) {
@@ -526,7 +519,7 @@ static int check_time_note(struct merge_job *merge,
     bool is_valid = true;
 
     if (file->printer.source.kind != SOURCE_TYPED ||
-        merge->request.options.time != NULL) {
+        merge->request.options.time != NULL || !merge_removes_rows(merge)) {
         return QRES_OK;
     }
     RETURN_IF_ERROR(time_note_read(
@@ -534,17 +527,10 @@ static int check_time_note(struct merge_job *merge,
     for (uint32_t i = 0; i < noted.count; i++) {
         is_valid &= noted.columns[i] < file->info.field_count;
     }
-    if (is_valid) {
-        return QRES_OK;
-    }
-    return merge_removes_rows(merge)
-               ? fault_set(&merge->fault, QRES_E_ARG,
-                           "its stored timestamp column does not exist; to "
-                           "remove rows, choose one with --time")
-               : merge_notice(merge,
-                              "the stored timestamp column of %.160s does not "
-                              "exist, and was ignored",
-                              file->name);
+    return is_valid ? QRES_OK
+                    : fault_set(&merge->fault, QRES_E_ARG,
+                                "its stored timestamp column does not exist; "
+                                "to remove rows, choose one with --time");
 }
 
 int merge_note_times(struct merge_job *merge, size_t index,

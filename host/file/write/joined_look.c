@@ -199,7 +199,7 @@ static int look(struct joined *joined, struct joined_part *part,
         result = check_kind(joined, part, fault);
     }
     joined->fault = fault;
-    joined->table.has_only_rows = part->rewrite.kind == QRES_REWRITE_JSON;
+    joined->table.has_only_rows |= part->rewrite.kind == QRES_REWRITE_JSON;
     if (result == QRES_OK) {
         joined_begin(joined, part);
         result = qres_union_look(&joined->table, joined_read, joined,
@@ -208,6 +208,7 @@ static int look(struct joined *joined, struct joined_part *part,
         part->size -= joined->left;
         (void)recoded_from(&joined->in, part->converted_from);
     }
+    joined->table.has_only_rows = false;
     if (!part->is_copied && part->given == NULL) {
         input_close(&joined->in);
     }
@@ -361,6 +362,7 @@ static int look_at_last(struct joined *joined, const struct qres_buffer *last,
         result =
             qres_union_look(&joined->table, read_memory, &in, &part, &ignored);
         joined->table.choice = choice;
+        joined->table.has_only_rows = false;
     }
     qres_buffer_free(&text);
     return result == QRES_E_MEMORY ? result : QRES_OK;

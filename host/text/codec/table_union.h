@@ -68,7 +68,7 @@ struct qres_union_part {
     bool is_clean;          /* its rows may stay as they are spelled */
     bool is_truncated; /* its last line is unfinished, and becomes a comment */
     bool has_only_rows;
-    bool drops_notes; /* other text around a repeated header row */
+    bool drops_notes; /* comments, footers or titles below its first row */
     bool has_known_names;
     uint8_t start_size;
     uint8_t start[QRES_UNION_START_MAX]; /* of its first row */
@@ -134,5 +134,9 @@ QRES_MUST_CHECK int qres_union_feed_read(struct qres_union_feed *feed,
                                          uint8_t *out, size_t size,
                                          size_t *got);
 void qres_union_feed_close(struct qres_union_feed *feed);
+
+/* Whether a line that is not a row is blank, a rule or in the preamble. */
+bool qres_union_is_filler(const struct qres_dialect *dialect,
+                          struct qres_cell line);
 
 #endif

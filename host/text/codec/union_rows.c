@@ -10,6 +10,7 @@
 #include "fault.h"
 #include "number_format.h"
 #include "number_text.h"
+#include "rewrite.h"
 #include "text_codec_private.h"
 
 #define ROWS_AT_ONCE 1024
@@ -200,12 +201,21 @@ static bool has_only_names(const struct union_rows *rows,
     return has_word && (*is_same || line->row.cells > 1);
 }
 
-/* A line of a later header that is not names, units or part of the first. */
+bool qres_union_is_filler(const struct qres_dialect *dialect,
+                          struct qres_cell line) {
+    if (dialect->rewrite_kind == QRES_REWRITE_LAYOUT) {
+        return qres_cell_byte(line, 0) == QRES_LAYOUT_HEAD;
+    }
+    return qres_extra_classify(dialect, line) == QRES_EXTRA_RULE ||
+           qres_preamble_has_line(dialect, line, false);
+}
+
+/* An extra or header line that is not names, units or part of the first. */
 static bool is_new_note(const struct union_rows *rows) {
     const struct qres_layout_tracker *tracker = &rows->guard.tracker;
     struct qres_cell text = rows->guard.tracked;
 
-    return !qres_line_is_extra(&rows->dialect, text) &&
+    return !qres_union_is_filler(&rows->dialect, text) &&
            !qres_cell_same(text, qres_buffer_view(&tracker->names)) &&
            !(tracker->columns.has_units &&
              qres_cell_same(text, qres_buffer_view(&tracker->units)) &&
@@ -250,7 +260,9 @@ static int visit_joined_line(void *context, enum qres_tracked_kind kind,
     /* Only earlier rows can show that a short last one is incomplete. */
     part->is_truncated = dialect->header && rows->guard.is_truncated &&
                          (rows->has_full_row || rows->guard.next > 2);
-    part->drops_notes |= kind == QRES_TRACKED_HEAD && is_new_note(rows);
+    part->drops_notes |=
+        (kind == QRES_TRACKED_HEAD || kind == QRES_TRACKED_EXTRA) &&
+        is_new_note(rows);
     part->is_truncated |= kind == QRES_TRACKED_EXTRA && width > 1 &&
                           qres_extra_classify(dialect, rows->guard.tracked) ==
                               QRES_EXTRA_UNFINISHED;
