@@ -105,9 +105,24 @@ void say_unconverted(void *context, const struct qres_error *notice) {
 }
 
 void say_any_notice(void *context, const struct qres_error *notice) {
+    /* The library names the members of its options. */
+    static const char *const remedies[][2] = {
+        {" with time_format", " with --time-format"},
+        {" with column_types", " with --column-types"},
+        {" time and time_format", " --time and --time-format"}};
+    const char *text = notice->text;
+
     (void)context;
-    if (strstr(notice->text, UNCONVERTED_OPTION) == NULL ||
-        !was_said(notice->text)) {
-        say("%s", notice->text);
+    for (size_t i = 0; i < sizeof remedies / sizeof remedies[0]; i++) {
+        const char *at = strstr(text, remedies[i][0]);
+
+        if (at != NULL) {
+            say("%.*s%s%s", (int)(at - text), text, remedies[i][1],
+                at + strlen(remedies[i][0]));
+            return;
+        }
+    }
+    if (strstr(text, UNCONVERTED_OPTION) == NULL || !was_said(text)) {
+        say("%s", text);
     }
 }

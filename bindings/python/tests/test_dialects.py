@@ -223,6 +223,86 @@ def test_two_marks_in_a_directory_decide_nothing(tmp_path):
     assert column(path) == ["1.100"]
 
 
+def archives(root, *files):
+    """Yields the paths of the same files as text, and stored in two ways."""
+    texts = [write(root / "in" / f"{i}.csv", *one) for i, one in enumerate(files)]
+    yield texts
+    command("compress", "-qr", root / "in", "-o", root / "once")
+    yield sorted(root.glob("once/*"))
+    (root / "nightly").mkdir()
+    for path in texts:
+        command("compress", "-q", path, "-o", root / "nightly" / f"{path.stem}.qres")
+    yield sorted(root.glob("nightly/*"))
+
+
+def test_points_in_other_columns_yield_to_the_directory(tmp_path):
+    for number, (delimiter, other, cells) in enumerate((
+            (";", "2.1", ["1.100", "950"]), (";", "08.30", ["1.100", "1.200"]),
+            (";", "52.5200", ["1,100", "1,200"]), ("\t", "2.1", ["1.100", "950"]),
+            ("\t", "2.1", ["1.100", "1.200"]))):
+        header = delimiter.join(["n", "v", "t", "fw"])
+        on, off = ([delimiter.join(["1", cell, t, other]) for cell in cells]
+                   for t in ("20,5", ""))
+        uncut = write(tmp_path / f"{number}" / "all.csv", header, *on, *off)
+        assert alone(uncut) == cells * 2
+        for name, days in (("a", (on, off)), ("b", (off, on))):
+            for paths in archives(uncut.parent / name,
+                                  *([header, *day] for day in days)):
+                assert [column(path) for path in paths] == [cells] * 2, paths
+
+
+def test_hundreds_beside_three_digits_are_open(tmp_path):
+    for number, rest in enumerate(("\t1", "\t2.1", ";2.1", "|1")):
+        for cell in ("1.100", "1.125"):
+            path = write(tmp_path / f"{number}" / "1.csv", f"v{rest[0]}w",
+                         cell + rest, "950" + rest)
+            assert column(path) == [cell, "950"], rest
+        write(path.with_name("2.csv"), f"v{rest[0]}w", "1.25" + rest)
+        assert column(path) == [1.125, 950], rest
+
+
+def test_gaps_between_files_prove_no_order(tmp_path):
+    for name, days in (("monthly", ["01/05/2025", "02/05/2025", "03/05/2025"]),
+                       ("yearly", ["14.03.26", "14.03.28", "14.03.29"])):
+        times = [[f"{day} 09:00", f"{day} 10:00"] for day in days]
+        for paths in archives(tmp_path / name, *(
+                ["time,v", *(f"{time},1" for time in day)] for day in times)):
+            assert [column(path, "time") for path in paths] == times, paths
+
+
+def test_file_that_continues_in_another_order_is_open(tmp_path):
+    for name, dates in (("same", UK), ("switched", "%m/%d/%Y %H:%M")):
+        days = [pd.date_range(day, periods=4, freq="6h")
+                for day in pd.date_range("2025-02-27", periods=4)]
+        texts = [list(day.strftime(UK if day[0].month == 2 else dates))
+                 for day in days]
+        wanted = [list(day) if dates == UK or day[0].month == 2 else text
+                  for day, text in zip(days, texts)]
+        for paths in archives(tmp_path / name, *(
+                ["time,v", *(f"{time},1" for time in day)] for day in texts)):
+            assert [column(path, "time") for path in paths] == wanted, paths
+
+
+def test_declared_type_has_one_reading_in_a_directory(tmp_path):
+    write(tmp_path / "a.csv", "n;v;t", "1;1.100;20,5")
+    write(tmp_path / "b.csv", "n;v;t;x", "2;1.100;;1")
+    assert column(tmp_path, column_types={"v": "integer"}) == [1100, 1100]
+    with raises(qres.QresError, "decimals in b.csv, but thousands"):
+        column(tmp_path, column_types={"v": "real"})
+    write(tmp_path / "a.csv", "n;v;t", "1;1.100;", "1;0.900;")
+    with raises(qres.QresError, "thousands in b.csv, but decimals"):
+        column(tmp_path, column_types={"v": "integer"})
+
+
+def test_command_names_its_own_options(tmp_path):
+    write(tmp_path / "a.csv", "time;v;t", "03/04/2025 09:00;1.100;20,5")
+    write(tmp_path / "b.csv", "time;v;t;x", "03/04/2025 10:00;1.100;;1")
+    said = subprocess.run([sys.argv[2], "cat", "--jsonl", tmp_path], text=True,
+                          capture_output=True, check=True).stderr
+    assert "choose one with --time-format" in said, said
+    assert "as real, integer or time with --column-types" in said, said
+
+
 def test_other_headers_and_directories_do_not_count(tmp_path):
     path = write_day(tmp_path / "a" / "1.csv", "2025-03-04", US)
     other = write_day(tmp_path / "b" / "1.csv", "2025-03-14", UK)

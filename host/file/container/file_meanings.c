@@ -159,6 +159,8 @@ uint8_t file_meanings_ask_mark(const struct qres_meanings *meanings,
                                const struct dialect_source *source) {
     enum qres_mark_doubt doubt = qres_meanings_doubt(meanings);
     bool is_usual = doubt == QRES_MARK_USUAL;
+    bool has_points = meanings->marks.points;
+    uint8_t mark;
 
     /* A sensor that is off hides its mark, and 950 may be close to 1.020. */
     for (uint32_t i = 0; is_usual && i < meanings->dialect->columns; i++) {
@@ -168,11 +170,17 @@ uint8_t file_meanings_ask_mark(const struct qres_meanings *meanings,
                    (count[COUNT_HUNDREDS] == 0 ||
                     count[COUNT_POINT_3] + count[COUNT_COMMA_3] == 0);
     }
-    return doubt != QRES_MARK_SURE
-               ? table_dialect_ask(source,
-                                   is_usual ? DIALECT_USUAL_MARK : DIALECT_MARK,
-                                   meanings->dialect)
-               : 0;
+    if (doubt == QRES_MARK_SURE ||
+        (is_usual && has_points && meanings->marks.separator != ';')) {
+        return 0;
+    }
+    mark =
+        table_dialect_ask(source, is_usual ? DIALECT_USUAL_MARK : DIALECT_MARK,
+                          meanings->dialect);
+    if (has_points && mark == '.' && doubt == QRES_MARK_USUAL) {
+        return 0; /* not to be stored, as later files may dispute it */
+    }
+    return has_points && mark == ',' ? DIALECT_DISPUTED : mark;
 }
 
 bool file_meanings_is_open(const struct file_meanings *meanings,
@@ -192,7 +200,7 @@ int file_meanings_settle(struct file_meanings *meanings, struct input *in,
     bool is_disputed;
     uint8_t mark;
 
-    if (doubt == QRES_MARK_SURE) {
+    if (doubt == QRES_MARK_SURE || (keeps_guess && known->marks.points)) {
         return QRES_OK;
     }
     mark = in->can_seek ? table_dialect_read(in).mark : 0;

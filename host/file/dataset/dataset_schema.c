@@ -304,7 +304,8 @@ int dataset_schema_report(struct qres_dataset *dataset) {
         if (is_text && traits->type.text != NULL) {
             dataset_warn(dataset, traits->type.path,
                          "column \"%.80s\" %s, so it is read as text; cast it, "
-                         "or declare its type in the text tables",
+                         "or declare it as real, integer or time with "
+                         "column_types",
                          traits->type.name, traits->type.text);
         }
     }
@@ -373,6 +374,26 @@ static void compare_column_units(struct merged_column column, const char *unit,
     }
     traits->cell_unit = traits->cell_unit != 0 ? traits->cell_unit : own;
     traits->has_cell_unit |= meaning != NULL;
+}
+
+/* A type chooses the mark only in files that leave it open. */
+static void compare_declared_marks(struct merged_column column,
+                                   const struct qres_meaning *meaning,
+                                   const uint64_t *count) {
+    static const char *const readings[] = {"decimals", "thousands"};
+
+    for (size_t i = 0; i < 2; i++) {
+        bool is_grouped = meaning->comma != (i == 1);
+        uint8_t mark = meaning->comma ? ',' : '.';
+
+        if (count[i == 1 ? COUNT_COMMA_3 : COUNT_POINT_3] == 0) {
+            continue;
+        }
+        if (column.traits->marks[i] != 0 && column.traits->marks[i] != mark) {
+            refuse_column(column, readings[is_grouped], readings[!is_grouped]);
+        }
+        column.traits->marks[i] = mark;
+    }
 }
 
 static const char *name_values(uint64_t kind, const struct qres_logical *type) {
@@ -449,6 +470,10 @@ static void merge_column(struct merged_column column, uint32_t index,
         has_values = numbers.kind != QRES_MEANING_EMPTY;
     } else if (meaning != NULL) {
         counts = file->printer.meanings.known.counts[index];
+    }
+    if (file->hints.column_types != NULL && meaning != NULL &&
+        meaning->is_declared && field.kind < QRES_TEXT) {
+        compare_declared_marks(column, meaning, counts.count);
     }
     pooled[COUNT_WORD] += counts.count[COUNT_WORD];
     pooled[COUNT_NUMBER] += has_values && counts.count[COUNT_NUMBER] == 0

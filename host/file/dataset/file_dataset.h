@@ -135,11 +135,12 @@ struct column_traits {
     bool has_markers;   /* some file has only words such as NA */
     bool has_cell_unit; /* a text table has set `cell_unit` */
     uint8_t cell_unit;  /* written in the cells; 0: none */
+    uint8_t marks[2];   /* by which a declared type read 1.100 and 1,100 */
     struct qres_meaning_counts cells; /* only numbers and words */
     struct column_needs needs;
     struct column_conflict type;
     struct column_conflict spelling;
-    const char *refusal; /* if units or time zones differ; or NULL */
+    const char *refusal; /* if units, zones or marks differ; or NULL */
 };
 
 /* The union of the columns of all files. Zeroed: empty. */

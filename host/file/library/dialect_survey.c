@@ -28,6 +28,8 @@ struct column_marks {
     uint64_t thousands; /* 25.212 */
     uint64_t commas;    /* 20,3 */
     uint64_t both;      /* 1.237,5 */
+    uint64_t hundreds;  /* 950, unless commas delimit the table */
+    uint64_t points;    /* 20.3; all columns if the file stores that mark */
 };
 
 /* What one file shows. */
@@ -35,6 +37,7 @@ struct witness {
     uint64_t stamp; /* of the file when it was examined; 0: never */
     uint32_t header;
     bool is_examined[2]; /* for its dates and its numbers */
+    bool has_both_marks;
     struct table_dialect dialect;
     struct date_spans spans;
     struct column_marks columns;
@@ -84,20 +87,25 @@ static void examine_marks(struct witness *witness, struct table_groups *groups,
         table_dialect_at(&groups->in, groups->index.dialect_offset);
     struct column_marks *columns = &witness->columns;
     struct file_meanings meanings;
+    const struct qres_marks *marks = &meanings.known.marks;
     uint8_t mark;
 
     (void)file_meanings_read_marked(&meanings, &groups->in, prior, 0,
                                     &(struct fault){0});
-    mark = qres_marks_shown(&meanings.known.marks);
-    mark = mark != 0 ? mark : stored.mark;
-    witness->dialect.mark =
-        mark == 0 && meanings.known.marks.flags ? DIALECT_DISPUTED : mark;
+    mark = stored.mark != 0 ? stored.mark : qres_marks_shown(marks);
+    witness->dialect.mark = mark == 0 && marks->flags ? DIALECT_DISPUTED : mark;
+    witness->has_both_marks = mark == 0 && marks->points;
+    columns->points = stored.mark == '.' ? UINT64_MAX : 0;
     for (uint32_t i = 0; i < meanings.count; i++) {
         const uint64_t *count = meanings.known.counts[i].count;
 
         columns->thousands |= (uint64_t)(count[COUNT_POINT_3] != 0) << i % 64;
         columns->commas |= (uint64_t)(count[COUNT_COMMA] != 0) << i % 64;
         columns->both |= (uint64_t)(count[COUNT_GROUPED] != 0) << i % 64;
+        columns->points |= (uint64_t)(count[COUNT_POINT] != 0) << i % 64;
+        if (count[COUNT_HUNDREDS] != 0 && marks->separator != ',') {
+            columns->hundreds |= UINT64_C(1) << i % 64;
+        }
     }
     file_meanings_close(&meanings);
 }
@@ -207,30 +215,43 @@ static void count_witness(struct tally *tally, const struct witness *witness) {
     tally->columns.thousands |= witness->columns.thousands;
     tally->columns.commas |= witness->columns.commas;
     tally->columns.both |= witness->columns.both;
+    tally->columns.hundreds |= witness->columns.hundreds;
+    tally->columns.points |= witness->columns.points;
+    tally->has_conflict |= !asks_order && witness->has_both_marks;
     if (own == DIALECT_DISPUTED) {
         tally->has_doubt = true;
     } else if (own != 0) {
         tally->has_conflict |= tally->value != 0 && tally->value != own;
         tally->value = own;
-    } else if (asks_order && witness->spans.orders != 0) {
-        tally->has_conflict |=
-            ARRAY_PUSH(&tally->spans, witness->spans) != QRES_OK;
+    }
+    if (asks_order && witness->spans.orders != 0) {
+        struct date_spans spans = witness->spans;
+
+        spans.is_decided = own != 0;
+        tally->has_conflict |= ARRAY_PUSH(&tally->spans, spans) != QRES_OK;
     }
 }
 
-static uint8_t judge_tally(struct tally *tally) {
+static uint8_t judge_tally(const struct tally *tally) {
     const struct column_marks *columns = &tally->columns;
+    /* As within one file, 25.212 among 20,3 may have another decimal mark, and
+     * 1.020 among 950 may be thousands. */
+    uint64_t doubtful = tally->value == ','
+                            ? columns->commas & ~columns->both
+                            : columns->hundreds & ~columns->points;
 
-    /* As within one file, 25.212 among 20,3 may have another decimal mark. */
-    tally->has_conflict |=
-        tally->value == ',' &&
-        (columns->thousands & columns->commas & ~columns->both) != 0;
-    if (tally->has_conflict) {
-        return 0;
+    if (tally->question == DIALECT_DATE_ORDER) {
+        return tally->has_conflict
+                   ? QRES_ORDER_NONE
+                   : date_spans_judge(tally->spans.items, tally->spans.count,
+                                      tally->value);
     }
-    return tally->value != 0
-               ? tally->value
-               : date_spans_judge(tally->spans.items, tally->spans.count);
+    if (tally->value == 0) {
+        return tally->has_conflict || tally->has_doubt ? DIALECT_DISPUTED : 0;
+    }
+    return tally->has_conflict || (columns->thousands & doubtful) != 0
+               ? DIALECT_DISPUTED
+               : tally->value;
 }
 
 static void free_survey(struct survey *survey) {
@@ -369,13 +390,9 @@ static uint8_t find_answer(const struct dialect_scope *scope,
         count_inputs(&tally, scope);
         answer = judge_tally(&tally);
     }
-    if (answer == 0 && scope->path != NULL) {
+    if ((answer == 0 || answer == DIALECT_DISPUTED) && scope->path != NULL) {
         count_directory(&tally, scope);
         answer = judge_tally(&tally);
-    }
-    if (answer == 0 && question != DIALECT_DATE_ORDER &&
-        (tally.has_conflict || tally.has_doubt)) {
-        answer = DIALECT_DISPUTED;
     }
     ARRAY_FREE(&tally.spans);
     return answer;

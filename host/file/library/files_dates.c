@@ -57,12 +57,16 @@ uint8_t files_ask_dialect(void *context, enum dialect_question question,
 /* Decimal points are the usual reading, unless commas compete with them. */
 static uint8_t find_mark_to_keep(const struct file_meanings *meanings) {
     const struct qres_marks *marks = &meanings->known.marks;
-    bool is_needed = marks->commas || marks->separator == ';';
+    bool is_needed = marks->commas;
 
     for (uint32_t i = 0; i < meanings->count; i++) {
         const uint64_t *count = meanings->known.counts[i].count;
 
-        is_needed |= count[COUNT_COMMA_3] + count[COUNT_GROUPED] != 0;
+        if (file_meanings_is_open(meanings, i)) {
+            return 0;
+        }
+        is_needed |= count[COUNT_COMMA_3] + count[COUNT_GROUPED] != 0 ||
+                     (marks->separator == ';' && count[COUNT_POINT_3] != 0);
     }
     return is_needed ? qres_marks_shown(marks) : 0;
 }

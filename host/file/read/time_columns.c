@@ -211,21 +211,22 @@ static void follow_table(struct time_columns *own,
 uint8_t time_columns_witness(struct table_groups *groups,
                              struct date_spans *spans) {
     static const struct time_choice no_choice;
+    uint8_t stored = read_stored_order(groups);
     struct time_columns times;
 
     memset(spans, 0, sizeof *spans);
     if (groups->index.places.count == 0 ||
-        (groups->index.note_offset == 0 &&
-         read_stored_order(groups) != QRES_ORDER_NONE) ||
         time_columns_find(&times, groups, &no_choice, &(struct fault){0}) !=
             QRES_OK) {
-        return read_stored_order(groups);
+        return stored;
     }
     if ((qres_moment_parts(times.key.format) &
          (QRES_MOMENT_DAY | QRES_MOMENT_EPOCH)) != 0) {
         date_spans_find(spans, &times.evidence);
     }
-    return find_own_order(&times, groups);
+    return stored != QRES_ORDER_NONE && groups->index.note_offset == 0
+               ? stored
+               : find_own_order(&times, groups);
 }
 
 /* ---- wishes ------------------------------------------------------------- */

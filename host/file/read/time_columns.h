@@ -87,21 +87,25 @@ struct date_verdict date_evidence_judge(const struct date_evidence *evidence);
 
 /* The times of one file in each order that it allows. Zeroed: it has none. */
 struct date_spans {
-    uint8_t orders; /* a bit each */
+    uint8_t orders;  /* a bit each */
+    bool is_decided; /* the file stores or proves its order */
     struct date_span {
         int64_t low;
         int64_t high;
-        uint64_t gap; /* these three as in struct time_trial */
-        uint64_t long_gaps;
-        bool is_monthly;
+        uint64_t gap; /* as in struct time_trial */
     } of[QRES_DATE_ORDER_COUNT];
 };
 
 /* Evident dates, such as 2025-06-11, have the same span in all orders. */
 void date_spans_find(struct date_spans *spans,
                      const struct date_evidence *evidence);
-/* The only order that gives several files regular intervals; or none. */
-uint8_t date_spans_judge(const struct date_spans *files, size_t count);
+/*
+ * The order of the undecided files; or none. It is `known`, that of the decided
+ * ones, unless a file continues those in another order only. Without `known`,
+ * it is the one in which most files continue another at the step of the rows.
+ */
+uint8_t date_spans_judge(const struct date_spans *files, size_t count,
+                         uint8_t known);
 
 /* ==== Time columns (time_columns.c) ======================================= */
 

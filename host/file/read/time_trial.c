@@ -397,8 +397,7 @@ void date_spans_find(struct date_spans *spans,
             (verdict.is_certain || (verdict.orders >> order & 1) != 0)) {
             spans->orders |= (uint8_t)(1u << order);
             spans->of[order] =
-                (struct date_span){trial->low, trial->high, trial->gap,
-                                   trial->long_gaps, trial->is_monthly};
+                (struct date_span){trial->low, trial->high, trial->gap};
         }
     }
 }
@@ -408,41 +407,99 @@ static int compare_spans(const void *a, const void *b) {
                         &((const struct date_span *)b)->low);
 }
 
-/* Only the intervals are set. One long gap more is no evidence. */
-static struct time_trial join_spans(struct date_span *spans, size_t count) {
-    struct time_trial whole = {.is_monthly = true, .long_gaps = 1};
+/* Whether `next` begins after `span` by at most `least` or about a step. */
+static bool continues_span(struct date_span span, struct date_span next,
+                           uint64_t least) {
+    uint64_t step = span.gap > next.gap ? span.gap : next.gap;
+    uint64_t gap = (uint64_t)next.low - (uint64_t)span.high;
 
-    qsort(spans, count, sizeof *spans, compare_spans);
-    whole.high = spans[0].low;
-    for (size_t i = 0; i < count; i++) {
-        add_gap(&whole, whole.high, spans[i].low);
-        whole.high = spans[i].high > whole.high ? spans[i].high : whole.high;
-        whole.gap = spans[i].gap > whole.gap ? spans[i].gap : whole.gap;
-        whole.long_gaps += spans[i].long_gaps;
-        whole.is_monthly &= spans[i].is_monthly;
-    }
-    return whole;
+    return next.low > span.high && (gap <= least || gap - gap / 3 <= step);
 }
 
-uint8_t date_spans_judge(const struct date_spans *files, size_t count) {
+static size_t count_continued_spans(struct date_span *spans, size_t count) {
+    size_t continued = 0;
+
+    qsort(spans, count, sizeof *spans, compare_spans);
+    for (size_t i = 1, latest = 0; i < count; i++) {
+        continued += continues_span(spans[latest], spans[i], 0);
+        latest = spans[i].high > spans[latest].high ? i : latest;
+    }
+    return continued;
+}
+
+static uint8_t find_continuous_order(const struct date_spans *files,
+                                     size_t count) {
     struct date_span *spans = count > 1 ? malloc(count * sizeof *spans) : NULL;
-    struct date_evidence whole = {0};
     unsigned orders = spans != NULL ? UINT8_MAX : 0;
-    struct date_verdict verdict;
+    uint8_t best = QRES_ORDER_NONE;
+    size_t most = 0;
 
     for (size_t i = 0; i < count; i++) {
         orders &= files[i].orders;
     }
-    for (unsigned order = 0; order < QRES_DATE_ORDER_COUNT; order++) {
-        if ((orders >> order & 1) != 0) {
-            for (size_t i = 0; i < count; i++) {
-                spans[i] = files[i].of[order];
-            }
-            whole.readings[order] = join_spans(spans, count);
-            whole.readings[order].known = 1;
+    for (uint8_t order = 0; order < QRES_DATE_ORDER_COUNT; order++) {
+        size_t continued;
+
+        if ((orders >> order & 1) == 0) {
+            continue;
+        }
+        for (size_t i = 0; i < count; i++) {
+            spans[i] = files[i].of[order];
+        }
+        continued = count_continued_spans(spans, count);
+        if (orders == 1u << order || continued > most) {
+            best = order;
+            most = continued;
+        } else if (continued == most) {
+            best = QRES_ORDER_NONE;
         }
     }
     free(spans);
-    verdict = date_evidence_judge(&whole);
-    return orders != 0 && verdict.is_certain ? verdict.order : QRES_ORDER_NONE;
+    return best;
+}
+
+/* Whether a span adjoins some file, and overlaps no decided one. */
+static bool fits_among_files(struct date_span span,
+                             const struct date_spans *files, size_t count,
+                             uint8_t order) {
+    bool adjoins = false;
+
+    for (size_t i = 0; i < count; i++) {
+        struct date_span other = files[i].of[order];
+
+        if (files[i].is_decided && other.low <= span.high &&
+            span.low <= other.high) {
+            return false;
+        }
+        adjoins |= continues_span(other, span, TIME_DAY_NS) ||
+                   continues_span(span, other, TIME_DAY_NS);
+    }
+    return adjoins;
+}
+
+uint8_t date_spans_judge(const struct date_spans *files, size_t count,
+                         uint8_t known) {
+    struct date_span latest = {.high = INT64_MIN};
+
+    if (known == QRES_ORDER_NONE) {
+        return find_continuous_order(files, count);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (files[i].is_decided && files[i].of[known].high > latest.high) {
+            latest = files[i].of[known];
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct date_span *of = files[i].of;
+
+        for (uint8_t order = 0; order < QRES_DATE_ORDER_COUNT; order++) {
+            if (!files[i].is_decided && (files[i].orders >> order & 1) != 0 &&
+                continues_span(latest, of[order], TIME_DAY_NS) &&
+                of[order].low != of[known].low &&
+                !fits_among_files(of[known], files, count, known)) {
+                return QRES_ORDER_NONE;
+            }
+        }
+    }
+    return known;
 }

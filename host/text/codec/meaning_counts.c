@@ -247,8 +247,11 @@ enum qres_mark_doubt
 qres_meaning_counts_doubt(const struct qres_meaning_counts *counts,
                           const struct qres_marks *marks) {
     bool by_semicolons = marks->separator == ';';
+    bool by_commas = marks->separator == ',';
 
-    if (marks->points || marks->commas || is_common(counts, COUNT_OTHER) ||
+    /* Points in other columns may belong to versions, times or positions. */
+    if (marks->known != 0 || marks->commas || (marks->points && by_commas) ||
+        counts->count[COUNT_POINT] != 0 || is_common(counts, COUNT_OTHER) ||
         counts->count[COUNT_STRING] != 0) {
         return QRES_MARK_SURE;
     }
@@ -257,9 +260,13 @@ qres_meaning_counts_doubt(const struct qres_meaning_counts *counts,
     }
     switch (choose_of(counts, COUNT_POINT_3, COUNT_COMMA_3)) {
     case 1:
-        return by_semicolons || marks->flags ? QRES_MARK_OPEN : QRES_MARK_USUAL;
+        return (by_semicolons && !marks->points) || marks->flags ||
+                       (!by_commas && is_common(counts, COUNT_HUNDREDS))
+                   ? QRES_MARK_OPEN
+                   : QRES_MARK_USUAL;
     case 2:
-        return by_semicolons ? QRES_MARK_USUAL : QRES_MARK_OPEN;
+        return by_semicolons || marks->points ? QRES_MARK_USUAL
+                                              : QRES_MARK_OPEN;
     default:
         return QRES_MARK_SURE;
     }

@@ -575,12 +575,15 @@ void qres_meanings_choose(struct qres_meanings *meanings,
         commas = commas || group->column[i].shape.comma;
     }
     for (uint32_t i = 0; i < group->columns; i++) {
+        const struct qres_shape *shape = &group->column[i].shape;
+        uint8_t separator = meanings->dialect->separator;
+        bool may_have_thousands = shape->least == 3
+                                      ? separator == ';'
+                                      : separator != ',' && shape->scale == 3;
+
         meanings->wanted[i] =
-            is_wanted(&meanings->counts[i], &group->column[i].shape, commas) ||
-            (meanings->dialect->separator == ';' &&
-             (group->column[i].shape.scale == 3 ||
-              group->column[i].shape.least == 3) &&
-             group->column[i].shape.kind == QRES_SHAPE_DECIMAL &&
+            is_wanted(&meanings->counts[i], shape, commas) ||
+            (may_have_thousands && shape->kind == QRES_SHAPE_DECIMAL &&
              meanings->counts[i].count[COUNT_POINT] == 0);
     }
 }
@@ -693,7 +696,7 @@ void qres_meanings_decide(struct qres_meanings *meanings) {
     for (uint32_t i = 0; i < dialect->columns; i++) {
         qres_meaning_counts_mark(&meanings->counts[i], &marks);
     }
-    if (marks.known != 0 && qres_marks_shown(&marks) == 0) {
+    if (marks.known != 0) {
         marks.commas = marks.known == ',';
         marks.points = !marks.commas;
     }
