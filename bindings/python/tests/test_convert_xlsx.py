@@ -130,6 +130,15 @@ def test_text_is_read_as_in_csv():
     assert converted("--text", "hum")[0]["hum"][0] == "40"
 
 
+def test_ambiguous_dates_stay_text():
+    cells = ["06/11/2025", "02/03/2025", "09/05/2025", "04/08/2025"]
+    make_book([["date", "v"], *([cell, 1] for cell in cells)])
+    columns, said = converted()
+    assert columns["date"] == cells and '"date" is text' in said, (columns, said)
+    columns, said = converted("--time-format", "%m/%d/%Y")
+    assert (columns["date"][0], said) == (datetime(2025, 6, 11), "")
+
+
 def test_mixed_columns_and_late_changes():
     count = 2000
     rows = [[i, i, i, i] for i in range(count)]

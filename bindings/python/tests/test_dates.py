@@ -97,8 +97,9 @@ def test_zone_names(tmp_path):
         assert read(path) == (list(times), []), zone
     cells = list(hours("2025-06-01").strftime("%Y-%m-%d %H:%M:%S IST"))
     assert read(write(tmp_path / "a.csv", cells)) == (cells, [])
-    _, [notice] = read(write(tmp_path / "a.csv", [c[:-3] + "CST" for c in cells]))
-    assert "CST" in notice and "time_format" in notice
+    cells = [cell[:-3] + "CST" for cell in cells]
+    values, [notice] = read(write(tmp_path / "a.csv", cells))
+    assert values == cells and "China" in notice and "time_format" in notice
 
 
 def test_invalid_cell_makes_text(tmp_path):

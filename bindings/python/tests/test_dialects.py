@@ -215,6 +215,14 @@ def test_usual_numbers_need_no_neighbour(tmp_path):
         assert alone(write(tmp_path / "a.csv", *lines)) == values, lines
 
 
+def test_rare_thousands_are_the_same_in_a_file_and_in_its_days(tmp_path):
+    lines = [f"{n},0.5" for n in range(2000)] + ['2000,"1,234"']
+    write(tmp_path / "days" / "1.csv", "n,v", *lines[:-2])
+    write(tmp_path / "days" / "2.csv", "n,v", *lines[-2:])
+    for path in (write(tmp_path / "all.csv", "n,v", *lines), tmp_path / "days"):
+        assert column(path) == [0.5] * 2000 + [1234], path
+
+
 def test_two_marks_in_a_directory_decide_nothing(tmp_path):
     write(tmp_path / "1.tsv", "n\tv\tw", "1\t1.123\t20,5")
     path = write(tmp_path / "2.tsv", "n\tv\tw", "2\t1.100\t")

@@ -12,6 +12,7 @@ from unittest import mock
 
 import numpy as np
 import pandas as pd
+import polars as pl
 import pyarrow as pa
 import pyarrow.parquet as pq
 import qres
@@ -447,13 +448,80 @@ def test_midnight_that_ends_its_date(tmp_path):
                 assert 287 in qres.open(path).read()["v"], path
 
 
-def test_cst_refuses_a_bound_with_an_offset(tmp_path):
-    path = tmp_path / "a.csv"
-    frame_of(time=TIMES.strftime("%F %T CST")).to_csv(path, index=False)
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore")
-        assert "China" in refusal(selected, path, start="2025-06-14T00:00Z")
-        assert selected(path, start="2025-06-14") == 24
+def test_cst_gives_no_instant(tmp_path):
+    warnings.simplefilter("ignore", qres.Notice)
+    for count in (48, 9000):  # the longer one has a schema record
+        times = pd.date_range("2025-06-13", periods=count, freq="h")
+        cells, path = times.strftime("%F %T CST"), tmp_path / f"{count}.csv"
+        pd.DataFrame({"time": cells, "v": 1}).to_csv(path, index=False)
+        command("compress", path)
+        command("verify", path.with_suffix(".qres"))
+        for one in (path, path.with_suffix(".qres")):
+            assert qres.open(one).to_pandas()["time"].tolist() == list(cells)
+            assert "China" in refusal(selected, one, start="2025-06-14T00:00Z")
+            assert selected(one, stop="2025-06-14") == 24
+            frame = qres.open(one, time_format="%F %T").to_pandas()
+            assert frame["time"][0] == pd.Timestamp("2025-06-13T06:00Z")
+            frame = qres.open(one, time_format="%F %T CST").to_pandas()
+            assert frame["time"].tolist() == list(times)
+
+
+def test_periods_of_dates_from_polars_and_duckdb(tmp_path):
+    days = [day.date() for day in TIMES[::24] for _ in range(48)]
+    frame = pl.DataFrame({"date": days, "period": [*range(1, 49)] * 2, "v": 1})
+    qres.write(tmp_path / "polars.qres", frame)
+    connection = qres.connect_duckdb()
+    connection.register("rows", frame.to_arrow())
+    connection.sql(f"COPY rows TO '{tmp_path}/duckdb.qres' (FORMAT qres)")
+    for name in ("polars", "duckdb"):
+        rows = qres.open(tmp_path / f"{name}.qres").read(
+            start="2025-06-14T06:00", stop="2025-06-14T08:00")
+        assert rows["period"].tolist() == [13, 14, 15, 16], name
+
+
+def test_periods_of_local_midnights_refuse_a_part_of_a_day(tmp_path):
+    warnings.simplefilter("ignore", qres.Notice)
+    for count in (1, 3, 200):
+        days = pd.date_range("2025-06-13", periods=count, tz="Europe/Berlin")
+        path = tmp_path / f"{count}.qres"
+        qres.write(path, pd.DataFrame({
+            "date": days.repeat(48), "period": [*range(1, 49)] * count, "v": 1}))
+        assert selected(path, start="2025-06-13", stop="2025-06-14") == 48
+        assert "period" in refusal(selected, path, start="2025-06-13T06:00",
+                                   stop="2025-06-13T08:00")
+
+
+def test_bounds_are_in_the_zone_of_a_frame_of_release_0_3(_):
+    frames = f"{sys.argv[1]}/tests/compat/released/0.3/stored/python"
+    assert selected(f"{frames}/index.qres", stop="2025-04-02 01:00") == 750
+    assert selected(f"{frames}/polars.qres", stop="2025-04-02 07:00") == 750
+
+
+def test_a_file_without_a_stored_century_is_not_in_the_future(tmp_path):
+    for count in (3, 9000):  # the longer one has a schema record
+        times = pd.date_range("1945-06-13", periods=count, freq="h")
+        for number, columns in enumerate((
+            {"time": times.strftime("%d.%m.%y %R")},
+            {"Date": times.strftime("%m/%d/%y"), "Time": times.strftime("%I:%M %p")},
+        )):
+            path = tmp_path / f"{count} {number}.csv"
+            pd.DataFrame({**columns, "v": 1}).to_csv(path, index=False)
+            with mock.patch.dict(os.environ, QRES_CLOCK="0,2500000000,1"):  # 79 years on
+                command("compress", path)
+            path = path.with_suffix(".qres")
+            command("verify", path)
+            assert np.array_equal(qres.open(path).timestamps(), times), path
+            assert qres.open(path).to_pandas().iloc[0, 0] == times[0], path
+            assert selected(path, stop="1945-06-13 02:00") == 2, path
+
+
+def test_late_midnight_among_minutes_is_noticed(tmp_path):
+    starts = pd.date_range("2025-06-13", periods=5 * 1440, freq="min")
+    ends, path = starts.shift(1), tmp_path / "a.qres"
+    with noticed("%L"):
+        qres.write(path, pd.DataFrame(
+            {"time": starts.normalize() + (ends - ends.normalize()), "v": 1}))
+    assert "00:00" in refusal(selected, path, start="2025-06-14", stop="2025-06-15")
 
 
 def test_typed_timestamps_are_not_moved(tmp_path):

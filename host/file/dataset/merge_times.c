@@ -25,12 +25,7 @@ int merge_check_times(const struct time_columns *times, struct fault *fault) {
                          "but none was found; specify --time and "
                          "--time-format");
     }
-    if (times->other.count != 0) {
-        return fault_set(fault, QRES_E_ARG,
-                         "the timestamps match both '%s' and '%s'; specify "
-                         "--time-format",
-                         times->key.format, times->other.format);
-    }
+    RETURN_IF_ERROR(time_columns_require(times, fault));
     if (qres_moment_parts(times->key.format) == QRES_MOMENT_CLOCK &&
         !times->is_given) {
         return fault_set(fault, QRES_E_ARG,

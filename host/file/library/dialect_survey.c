@@ -14,13 +14,16 @@
 #include "open_file.h"
 #include "output_name.h"
 #include "qres/hash.h"
+#include "wall_clock.h"
 
 #define TEXT_EXTENSIONS ".csv .tsv .txt .dat .log .jsonl .ndjson .json .gz"
 /* Limits of DIALECT_USUAL_MARK, which ordinary tables ask. */
 #define USUAL_FILES_MAX 16
 #define USUAL_SIZE_MAX  65536
-/* A larger directory is listed again only when its entries have changed. */
-#define RELISTED_MAX 256
+/* In a larger directory, files count as unchanged while its entries are. */
+#define RECHECKED_MAX 256
+/* The time of a directory's last change may be this coarse. */
+#define STAMP_STEP_S 2
 #define CACHE_COUNT  4
 
 /* Columns by their cells, a bit each. */
@@ -44,7 +47,9 @@ struct witness {
 };
 
 struct survey {
+    uint64_t key;   /* of the directory's path */
     uint64_t stamp; /* of the directory when it was listed */
+    int64_t listed_s;
     struct string_array paths;
     struct witness *witnesses; /* [paths.count] */
 };
@@ -263,13 +268,16 @@ static void free_survey(struct survey *survey) {
 }
 
 /* Keeps the witnesses of `old`, which may be NULL. Both lists are sorted. */
-static struct survey *list_directory(const char *directory, uint64_t stamp,
+static struct survey *list_directory(const char *directory,
+                                     const struct survey *now,
                                      struct survey *old) {
     struct survey *survey = calloc(1, sizeof *survey);
 
     if (survey != NULL &&
         path_match(directory, "*", &survey->paths) == QRES_OK) {
-        survey->stamp = stamp;
+        survey->key = now->key;
+        survey->stamp = now->stamp;
+        survey->listed_s = now->listed_s;
         survey->witnesses =
             calloc(survey->paths.count + 1, sizeof *survey->witnesses);
     }
@@ -328,22 +336,34 @@ static void count_directory(struct tally *tally,
     struct platform_status status;
     _Atomic(struct survey *) *slot;
     struct survey *survey;
-    uint64_t stamp;
-    bool is_current;
+    struct survey now;
+    bool is_listed = false;
+    bool is_current = false;
 
     if (directory == NULL ||
         platform_stat(directory[0] != '\0' ? directory : ".", &status) != 0) {
         free(directory);
         return;
     }
-    stamp = mix_key(stamp_of(&status),
-                    qres_crc32c(scope->input != NULL,
-                                (const uint8_t *)directory, strlen(directory)));
+    now = (struct survey){
+        .key = qres_crc32c(0, (const uint8_t *)directory, strlen(directory)),
+        .stamp = stamp_of(&status),
+        .listed_s = wall_clock_s()};
     slot = &cache[mix_key(status.inode, 0) % CACHE_COUNT];
     survey = is_shared ? atomic_exchange(slot, NULL) : NULL;
-    is_current = survey != NULL && survey->stamp == stamp &&
-                 survey->paths.count > RELISTED_MAX;
-    survey = is_current ? survey : list_directory(directory, stamp, survey);
+    if (survey != NULL && survey->key == now.key) {
+        bool is_same = survey->stamp == now.stamp;
+        bool is_large = survey->paths.count > RECHECKED_MAX;
+        /* A writer changes the directory with every file. */
+        bool is_recent = tally->question == DIALECT_USUAL_MARK &&
+                         survey->listed_s == now.listed_s;
+
+        is_current = is_large && is_same;
+        is_listed = is_large ? is_same || is_recent
+                             : is_same && survey->listed_s - STAMP_STEP_S >
+                                              status.changed.seconds;
+    }
+    survey = is_listed ? survey : list_directory(directory, &now, survey);
     if (survey != NULL) {
         count_survey(tally, survey, scope, is_current);
     }

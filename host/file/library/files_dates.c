@@ -99,20 +99,18 @@ struct table_dialect files_dialect(const struct qres_file *file) {
     return dialect;
 }
 
-static void notify_column(const struct qres_file *file,
-                          const struct printer *printer,
-                          const struct time_key *key,
-                          const struct time_key *other) {
+static void notify_open_dates(const struct qres_file *file,
+                              const struct printer *printer) {
+    const struct time_key *keys = file->printer.ambiguous;
     char name[COLUMN_NAME_SIZE];
     char text[TIME_WARNING_SIZE];
 
-    if (other->count == 0 ||
-        (printer->positions[key->columns[0]] == UINT32_MAX &&
-         !NATIVE_ONLY(key->count > 1 && printer->combined.decoder != NULL))) {
+    if (keys[1].count == 0 ||
+        printer->positions[keys->columns[0]] == UINT32_MAX) {
         return;
     }
-    time_key_name(key, &printer->reader.schema, name, sizeof name);
-    time_warning_ambiguous(name, key->format, other->format, "time_format",
+    time_key_name(keys, &printer->reader.schema, name, sizeof name);
+    time_warning_ambiguous(name, keys[0].format, keys[1].format, "time_format",
                            text);
     files_notice(file, text);
 }
@@ -142,11 +140,6 @@ static void notify_open_mark(const struct qres_file *file,
 
 void files_dates_notify(const struct qres_file *file,
                         const struct printer *printer) {
-    const struct printer *known = &file->printer;
-
-    if (!time_columns_are_ambiguous(&known->times)) {
-        notify_column(file, printer, &known->times.key, &known->times.other);
-    }
-    notify_column(file, printer, &known->ambiguous[0], &known->ambiguous[1]);
+    notify_open_dates(file, printer);
     notify_open_mark(file, printer);
 }

@@ -14,6 +14,7 @@
 
 #define WINDOW_COUNT 4
 #define WINDOW_ROWS  1024
+#define START_ROWS   1500 /* more than the minutes of a day */
 #define SCAN_ROWS    262144
 
 #define RANGE_SECOND_NS INT64_C(1000000000)
@@ -343,26 +344,39 @@ int files_check_range(const struct qres_file *file,
 
 /* Whether the first timestamps go one way, and are not repeated dates. */
 static bool starts_plainly(const struct qres_file *file, uint32_t column) {
-    const struct qres_row_group part = place_window(file->info.row_count, 0);
+    const uint64_t total = file->info.row_count;
+    const struct qres_row_group part = {
+        .row_count = total < START_ROWS ? total : START_ROWS};
     struct qres_rows *rows = NULL;
     struct fault ignored = {0};
-    struct time_course course = {0};
-    bool is_read =
+    uint64_t rises = 0;
+    uint64_t falls = 0;
+    uint64_t span = 0;
+    bool is_plain =
         file->fields[column].kind == QRES_TIME &&
         files_rows_open_columns(file, &(struct qres_selection){0}, &column, 1,
                                 &rows, &ignored) == QRES_OK &&
         files_rows_decode(rows, &part, &ignored) == QRES_OK &&
-        batch_columns_lend(&rows->columns, (size_t)rows->count) == QRES_OK;
+        batch_columns_lend(&rows->columns, (size_t)rows->count) == QRES_OK &&
+        rows->count != 0;
 
-    for (uint64_t i = 0; is_read && i < rows->count; i++) {
-        if (batch_is_present(rows->columns.cells, i)) {
-            time_course_add(&course,
-                            ((const int64_t *)rows->columns.cells->values)[i]);
+    if (is_plain) {
+        const int64_t *times = rows->columns.cells->values;
+        const uint64_t steps = rows->count - 1;
+
+        /* A null breaks the order, which only costs a closer look. */
+        for (uint64_t i = 0; i < steps; i++) {
+            rises += times[i + 1] > times[i];
+            falls += times[i + 1] < times[i];
         }
+        span = (uint64_t)times[rises != 0 ? steps : 0] -
+               (uint64_t)times[rises != 0 ? 0 : steps];
+        is_plain = (rises == 0) != (falls == 0) &&
+                   (rises + falls == steps ||
+                    span / (rises + falls) < RANGE_DAY_NS / 2);
     }
     qres_rows_close(rows);
-    return (course.ups == 0) != (course.downs == 0) &&
-           !time_course_is_daily(&course);
+    return is_plain;
 }
 
 /* The same from the inference, if it has read the rows; it costs nothing. */

@@ -103,6 +103,9 @@ static int verify_record(struct schema_check *check,
     if (check->times.has_tabs) {
         return result; /* the record's writer read them as text */
     }
+    if (qres_moment_find(check->times.key.format, "C") != NULL) {
+        return result; /* the century depends on the reader's clock */
+    }
     if (result == QRES_OK &&
         (!is_same_key(&check->times.key, &recorded->key) ||
          !is_same_key(&check->times.other, &recorded->other) ||

@@ -15,6 +15,7 @@
 #include "native_only.h"
 #include "printer.h"
 #include "table_batch.h"
+#include "wall_clock.h"
 
 #define DAY_NS INT64_C(86400000000000)
 
@@ -121,12 +122,23 @@ static bool has_types(const struct print_job *job) {
     return job->format == NULL;
 }
 
+/* Whether an earlier release has recorded two-digit years in the future. */
+static bool lacks_century(const struct schema_record *record) {
+    const struct time_key *key = &record->times.key;
+    const struct time_span *span = &record->columns[key->columns[0]].span;
+
+    return NATIVE_ONLY(qres_moment_find(key->format, "y") != NULL) &&
+           (!record->has_counts ||
+            span->last.clock_ns / 1000000000 > wall_clock_s());
+}
+
 bool selection_has_recorded_times(const struct printer *printer) {
     const struct time_choice *choice = &printer->job->time;
 
     return printer->record.columns != NULL && !printer->record.ignores_key &&
            choice->columns == NULL && choice->format == NULL &&
-           !time_columns_are_ambiguous(&printer->record.times);
+           !time_columns_are_ambiguous(&printer->record.times) &&
+           !lacks_century(&printer->record);
 }
 
 static void take_recorded_times(struct printer *printer,
@@ -295,8 +307,14 @@ int selection_times(struct printer *printer, struct fault *fault) {
     if (!is_span) {
         return QRES_OK;
     }
-    RETURN_IF_ERROR(time_columns_require(times, fault));
-    return add_filter(printer, &times->key, fault);
+    if (strstr(times->other.format, TIME_CST_SUFFIX) == NULL) {
+        RETURN_IF_ERROR(time_columns_require(times, fault));
+    }
+    RETURN_IF_ERROR(add_filter(printer, &times->key, fault));
+    /* Bounds without an offset need only the clock time of CST. */
+    return printer->filter.from.has_zone || printer->filter.to.has_zone
+               ? time_columns_require(times, fault)
+               : QRES_OK;
 }
 
 int64_t selection_time_ns(const struct printer *printer, uint32_t index,
@@ -498,14 +516,6 @@ int selection_check_range(const struct printer *printer, struct fault *fault) {
     const struct time_trial *trial =
         date_evidence_find(&printer->times.evidence, &printer->times.key);
 
-    if (strstr(printer->times.other.format, TIME_CST_SUFFIX) != NULL &&
-        (printer->filter.from.has_zone || printer->filter.to.has_zone)) {
-        return fault_set(fault, QRES_E_ARG,
-                         "CST may be -06:00 or China's +08:00; give the range "
-                         "without an offset, or confirm -06:00 with "
-                         "--time-format '%s'",
-                         printer->times.key.format);
-    }
     for (size_t i = 0; i < printer->index.places.count; i++) {
         const struct group_place *place = &printer->index.places.items[i];
         struct qres_moment range[2];

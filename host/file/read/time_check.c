@@ -80,11 +80,14 @@ void time_course_add(struct time_course *course, int64_t clock_ns) {
 bool time_course_is_daily(const struct time_course *course) {
     int64_t spread = course->latest - course->earliest;
 
-    return course->unit == TIME_DAY_NS ||
-           (course->days != 0 && course->unit != 0 &&
-            (spread == 0 || spread == CHECK_HOUR_NS ||
-             (spread == 23 * CHECK_HOUR_NS &&
-              course->step >= (uint64_t)spread)));
+    if (course->unit == 0 || course->unit == TIME_DAY_NS) {
+        return course->unit != 0;
+    }
+    if (course->days == 0) { /* one time for the hours or periods of a day */
+        return spread == 0 && course->known >= 23;
+    }
+    return spread == 0 || spread == CHECK_HOUR_NS ||
+           (spread == 23 * CHECK_HOUR_NS && course->step >= (uint64_t)spread);
 }
 
 static bool fits_half_day(const struct time_course *course) {
@@ -355,7 +358,7 @@ static bool is_plainly_right(const struct time_cells *cells,
            !time_finds_late_midnight(cells, key, &(bool){false}) &&
            (key->count == 1 || glance.invalid == 0) &&
            ((glance.distinct == course->known && !glance.is_shared) ||
-            find_resolution(&glance) == 0) &&
+            (find_resolution(&glance) == 0 && !time_course_is_daily(course))) &&
            (!has_clock || key->count == 1 || course->latest >= CHECK_HOUR_NS) &&
            (!fits_half_day(course) || qres_moment_find(key->format, "pPs"));
 }

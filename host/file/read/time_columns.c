@@ -5,6 +5,7 @@
  */
 #include "file_read_private.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,7 +14,9 @@
 #include "meaning.h"
 #include "native_only.h"
 #include "table_dialect.h"
+#include "time_check.h"
 #include "time_columns.h"
+#include "wall_clock.h"
 
 #define DATE_SAMPLE_SIZE 64 /* bytes of a text page */
 
@@ -62,18 +65,29 @@ void time_columns_impose(struct time_columns *times, uint8_t order) {
 }
 
 bool time_columns_are_ambiguous(const struct time_columns *times) {
+    return times->other.count != 0;
+}
+
+static bool has_open_order(const struct time_columns *times) {
     return times->other.count != 0 && qres_date_order(times->other.format) !=
                                           qres_date_order(times->key.format);
 }
 
 int time_columns_require(const struct time_columns *times,
                          struct fault *fault) {
-    return time_columns_are_ambiguous(times)
-               ? fault_set(fault, QRES_E_ARG,
-                           "the timestamps match both '%s' and '%s'; specify "
-                           "--time-format",
-                           times->key.format, times->other.format)
-               : QRES_OK;
+    if (has_open_order(times)) {
+        return fault_set(fault, QRES_E_ARG,
+                         "the timestamps match both '%s' and '%s'; specify "
+                         "--time-format",
+                         times->key.format, times->other.format);
+    }
+    if (time_columns_are_ambiguous(times)) {
+        return fault_set(fault, QRES_E_ARG,
+                         "CST may be -06:00 or China's +08:00; specify "
+                         "--time-format '%s' for -06:00, or '%s' for no zone",
+                         times->key.format, times->other.format);
+    }
+    return QRES_OK;
 }
 
 /* 06.11.2025 is read day first by convention, so it is not evidence. */
@@ -81,7 +95,7 @@ uint8_t time_columns_order(const struct time_columns *times) {
     const char *format = times->key.format;
 
     return strncmp(format, "%d.%m.%Y", strlen("%d.%m.%Y")) != 0 &&
-                   !time_columns_are_ambiguous(times) &&
+                   !has_open_order(times) &&
                    date_evidence_judge(&times->evidence).is_certain
                ? qres_date_order(format)
                : QRES_ORDER_NONE;
@@ -198,7 +212,7 @@ static void follow_table(struct time_columns *own,
                          struct table_groups *groups) {
     uint8_t order = time_columns_order(times);
 
-    if (order == QRES_ORDER_NONE && time_columns_are_ambiguous(own)) {
+    if (order == QRES_ORDER_NONE && has_open_order(own)) {
         order = find_own_order(times, groups);
         if (order == QRES_ORDER_NONE) {
             order = table_dialect_ask(groups->in.dialect, DIALECT_DATE_ORDER,
@@ -283,6 +297,35 @@ static int prefer_unix_times(struct time_columns *times, struct time_key *key,
     return time_columns_guess(times, groups, key, fault);
 }
 
+/* Earlier releases stored no century for years that would be in the future. */
+static void add_century(struct time_columns *times) {
+    struct time_key *key = &times->key;
+    const struct time_trial *trial =
+        NATIVE_ONLY(qres_moment_find(key->format, "y") != NULL)
+            ? date_evidence_find(&times->evidence, key)
+            : NULL;
+    const char *clock = qres_moment_find(key->format, "HI");
+    size_t at = strlen(key->format);
+    char format[QRES_MOMENT_FORMAT_SIZE];
+    int year;
+
+    if (trial == NULL || trial->is_strict || times->other.count != 0 ||
+        qres_moment_is_extended(key->format)) {
+        return;
+    }
+    year = time_future_century(
+        &(struct time_cells){.now_s = wall_clock_s()},
+        &(struct time_reading){.key = *key, .course.high = trial->high});
+    if (key->count > 1 && !time_key_has_parts(key) && clock > key->format) {
+        at = (size_t)(clock - key->format) - 1; /* the end of the date */
+    }
+    if (year != 0 &&
+        (size_t)snprintf(format, sizeof format, "%.*s%%%dC%s", (int)at,
+                         key->format, year, key->format + at) < sizeof format) {
+        strcpy(key->format, format);
+    }
+}
+
 int time_columns_find(struct time_columns *times, struct table_groups *groups,
                       const struct time_choice *choice, struct fault *fault) {
     struct time_key key = {{0}, 0, ""};
@@ -299,6 +342,7 @@ int time_columns_find(struct time_columns *times, struct table_groups *groups,
         time_columns_impose(times, read_stored_order(groups));
         result = time_columns_settle(times, groups, fault);
         follow_table(times, times, groups);
+        add_century(times);
     }
     return result;
 }

@@ -203,7 +203,7 @@ int time_columns_format(struct time_columns *own,
  */
 bool time_columns_need_format(const struct qres_meaning *meaning,
                               const struct qres_shape *shape);
-/* Whether the order of the dates is unknown, so that `key` is only a guess. */
+/* Whether the order of dates or the zone is unknown: `key` is only a guess. */
 bool time_columns_are_ambiguous(const struct time_columns *times);
 /* Returns QRES_E_ARG, and names --time-format, if they are. */
 int time_columns_require(const struct time_columns *times, struct fault *fault);

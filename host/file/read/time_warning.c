@@ -1,5 +1,5 @@
 /*
- * time_warning.c: warnings about timestamps that may be misread.
+ * time_warning.c: the notice about timestamps that remain text.
  *
  * Module: file/read. Rules: spec/inference.md.
  */
@@ -17,9 +17,9 @@ void time_warning_ambiguous(const char *name, const char *format,
     if (strncmp(format, other, size) == 0 &&
         strcmp(other + size, TIME_CST_SUFFIX) == 0) {
         (void)snprintf(out, TIME_WARNING_SIZE,
-                       "ambiguous time zone in column \"%.60s\": CST is read "
-                       "as -06:00, not as China's +08:00; set %s to '%s' to "
-                       "confirm this, or to '%s' to ignore the zone",
+                       "column \"%.60s\" is text, because CST may be -06:00 or "
+                       "China's +08:00; set %s to '%s' for -06:00, or to '%s' "
+                       "for no zone",
                        name, option, format, other);
         return;
     }

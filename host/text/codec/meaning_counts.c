@@ -308,7 +308,7 @@ static bool settle_marks(const struct qres_meaning_counts *counts,
 
 /*
  * 25.212 among 20,3 is thousands or has another decimal mark. Only a cell such
- * as 1.237,5 tells, or quotes that occur regularly in a comma-delimited table.
+ * as 1.237,5 tells, or the quotes of "1,234" in a comma-delimited table.
  */
 static bool has_unproven_thousands(const struct qres_meaning_counts *counts,
                                    const struct qres_marks *marks, bool comma) {
@@ -320,7 +320,7 @@ static bool has_unproven_thousands(const struct qres_meaning_counts *counts,
 
     return counts->count[doubtful] != 0 && has_decimals &&
            counts->count[COUNT_GROUPED] == 0 &&
-           (comma || marks->separator != ',' || !is_common(counts, doubtful));
+           (comma || marks->separator != ',');
 }
 
 static bool is_doubtful(const struct qres_meaning_counts *counts,

@@ -472,7 +472,7 @@ static unsigned brief_clock_size(const struct reading *reading,
     unsigned size;
     unsigned digits = 0;
 
-    if (format[1] != 'H' || strncmp(format, "%H%M", 4) != 0) {
+    if (format[1] != 'H' || format[2] != '%' || format[3] != 'M') {
         return 0;
     }
     size = strncmp(format + 4, "%S", 2) == 0 ? 6 : 4;
