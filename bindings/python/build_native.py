@@ -99,6 +99,8 @@ int dataset_open_preset(struct qres_dataset **, const struct qres_dataset_plan *
                         const struct qres_options *, const struct dataset_preset *,
                         struct qres_error *);
 void dataset_schema_narrow(struct qres_dataset *);
+int dataset_place_range(const struct qres_dataset *, const char **start,
+                        const char **stop, char rooms[2][40], struct fault *);
 int category_order_find(const uint32_t *, size_t size, uint32_t count, uint32_t *order);
 int typed_append_fit_decimal(struct qres_logical *, uint64_t kind,
                              const struct qres_logical *, const struct qres_batch *);

@@ -106,7 +106,7 @@ def split_dataset(dataset: Dataset, choice: Choice, rows_min: int) -> list[FileP
         if runs and runs[-1][1] == first and first - runs[-1][0] < rows_min:
             first, _, first_file, _ = runs.pop()
         runs.append((first, end, first_file, file + 1))
-    starts = dataset.starts()
+    starts, choice = dataset.starts(), dataset.place_range(choice)
     shared = {files: FilePart.of(dataset.subset(*files), starts[files[0]])
               for files in {run[2:] for run in runs}}
     # The partitions also cover the skipped rows of their files, which may match after

@@ -17,7 +17,7 @@ import numpy as np
 
 from ._native import ffi, lib
 from .attributes import unite_attrs
-from .calls import Calls, Progress
+from .calls import Calls, Progress, text_of
 from .casting import Array, concatenate, masked_nulls
 from .categories import common_order
 from .columns import Column, Lent
@@ -135,6 +135,16 @@ class Dataset(Reader):
             "headers": self.headers[first:end],
             "recipe": replace(self.recipe, inputs=self.recipe.inputs[first:end])})
         return part
+
+    def place_range(self, choice: Choice) -> Choice:
+        """Gives the bounds their offsets, because a subset may have another zone."""
+        texts = [self.calls.text(choice.start), self.calls.text(choice.stop)]
+        bounds, rooms = ffi.new("const char *[]", texts), ffi.new("char[2][40]")
+        if lib.dataset_place_range(self.dataset, bounds, bounds + 1, rooms,
+                                   ffi.new("struct fault *")):
+            return choice  # a scan reports the error
+        start, stop = (text_of(bound) if bound else None for bound in bounds)
+        return replace(choice, start=start, stop=stop)
 
     # ---- opening ------------------------------------------------------------
 

@@ -46,6 +46,15 @@ def test_types_that_change(directory):
     assert list(frame["state"].cat.categories) == ["on", "off"]
 
 
+def test_timestamps_get_the_zone_of_the_session(directory):
+    connection = connect(directory)
+    connection.execute("SET TimeZone = 'Europe/Berlin'")
+    connection.execute("""COPY (SELECT TIMESTAMPTZ '2025-10-26 00:00' + to_hours(i)
+        AS time, i AS v FROM range(6) t(i)) TO 't.qres'""")
+    rows = qres.open("t.qres").read(start="2025-10-26 01:00", stop="2025-10-26 03:00")
+    assert list(rows["v"]) == [1, 2, 3]
+
+
 def test_a_later_timestamp_column_is_reported(directory):
     connection = connect(directory)
     connection.execute("CALL enable_logging(level = 'warning')")

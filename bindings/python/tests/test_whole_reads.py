@@ -191,6 +191,17 @@ def test_slices_skip_extras(directory):
     assert list(frame.tail(2)["n"]) == clean[-2:]
 
 
+def test_bounds_are_in_the_zone_of_the_first_file(directory):
+    times = pd.date_range("2025-10-26", periods=6, freq="h", tz="Europe/Berlin")
+    for name, zone, first in ("a", times.tz, 0), ("b", "America/New_York", 10):
+        qres.write(directory / f"{name}.qres", pd.DataFrame(
+            {"time": times.tz_convert(zone), "v": range(first, first + 6)}))
+    bounds = {"start": "2025-10-26 01:00", "stop": "2025-10-26 03:00"}
+    expected = [1, 2, 3, 11, 12, 13]
+    assert list(qres.open(directory).read(**bounds)["v"]) == expected
+    assert list(qres.read_dask(directory, **bounds).v.compute()) == expected
+
+
 if __name__ == "__main__":
     dask.config.set(scheduler="sync")
     sys.exit(run_module(globals()))

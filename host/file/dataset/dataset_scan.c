@@ -37,6 +37,39 @@ static int resolve_query_names(const struct scan_table *table,
     return QRES_OK;
 }
 
+/*
+ * Whether the files agree on the timestamp columns, as far as a range goes. A
+ * file that uses only "date" of "date, period" matters only on its own days.
+ */
+static bool agree_on_times(const struct qres_dataset *dataset,
+                           const char *start, const char *stop) {
+    size_t sizes[2] = {strlen(dataset->time_names[0]),
+                       strlen(dataset->time_names[1])};
+    const char *whole = dataset->time_names[sizes[1] > sizes[0]];
+    size_t part = sizes[sizes[1] <= sizes[0]];
+    bool agree =
+        whole[part] == ',' &&
+        memcmp(dataset->time_names[0], dataset->time_names[1], part) == 0;
+
+    for (size_t i = 0; agree && i < dataset->files.count; i++) {
+        char name[sizeof dataset->time_names[0]];
+        struct qres_file *file;
+
+        if (qres_dataset_file(dataset, i, &file, NULL) != QRES_OK) {
+            return false;
+        }
+        if (qres_file_info(file)->row_count != 0) {
+            time_key_name(&file->printer.times.key,
+                          &file->printer.reader.schema, name, sizeof name);
+            agree = strcmp(name, whole) == 0 ||
+                    (strncmp(name, whole, part) == 0 &&
+                     !files_range_may_touch(file, start, stop));
+        }
+        qres_file_close(file);
+    }
+    return agree;
+}
+
 int dataset_place_range(const struct qres_dataset *dataset, const char **start,
                         const char **stop, char rooms[2][QRES_MOMENT_TEXT_SIZE],
                         struct fault *fault) {
@@ -47,7 +80,8 @@ int dataset_place_range(const struct qres_dataset *dataset, const char **start,
     if (*start == NULL && *stop == NULL) {
         return QRES_OK;
     }
-    if (dataset->time_names[1][0] != '\0') {
+    if (dataset->time_names[1][0] != '\0' &&
+        !agree_on_times(dataset, *start, *stop)) {
         return fault_set(fault, QRES_E_ARG,
                          "the timestamp column is \"%.30s\" in %.60s, but "
                          "\"%.30s\" in earlier files; choose one with --time",

@@ -46,7 +46,8 @@ const char *lake_check_directory(const char *directory) {
     struct string_array found = {0};
     const char *reason = NULL;
 
-    if (platform_exists(STATE_PATH("%s_delta_log", directory))) {
+    if (platform_exists(STATE_PATH("%s/_delta_log",
+                                   directory[0] != '\0' ? directory : "."))) {
         return lake_check_name("_delta_log/");
     }
     (void)path_match(directory, "metadata/*.metadata.json*", &found);

@@ -670,23 +670,31 @@ static int keep_open_end(struct text_merge *text) {
 static int check_verbatim(struct text_merge *text, bool *is_verbatim) {
     static const bool no_columns[QRES_COLUMNS_MAX];
     struct table_groups *groups = &text->groups;
+    size_t count = groups->index.places.count;
     int result = QRES_OK;
 
-    /* Such a line ends its row group. */
-    for (size_t i = 0; result == QRES_OK && *is_verbatim &&
-                       i + 1 < groups->index.places.count;
-         i++) {
+    for (size_t i = 0;
+         result == QRES_OK && *is_verbatim && count > 1 && i < count; i++) {
         struct qres_roll odd = {0};
 
         text->lines.size = 0;
         RETURN_IF_ERROR(
             table_groups_read(groups, i, no_columns, &text->merge->fault));
         result = qres_odd_rows_open(&odd, &groups->table.group, &text->lines);
-        *is_verbatim = odd.count == 0 || text->lines.size == 0 ||
+        /* An unfinished line ends its row group. */
+        *is_verbatim = i + 1 == count || odd.count == 0 ||
+                       text->lines.size == 0 ||
                        text->lines.data[text->lines.size - 1] == '\n' ||
                        !qres_line_is_extra(
                            &groups->table.dialect,
                            qres_roll_text(&odd, &text->lines, odd.count - 1));
+        for (uint32_t k = 0; *is_verbatim && k < odd.count; k++) {
+            struct qres_cell line = qres_roll_text(&odd, &text->lines, k);
+
+            *is_verbatim =
+                qres_row_is_quoted(qres_cell_trim(line, "", "\r\n")) ||
+                !qres_line_is_final_footer(&groups->table.dialect, line);
+        }
         qres_roll_free(&odd);
     }
     return result;

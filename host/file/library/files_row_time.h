@@ -54,6 +54,9 @@ struct clock_range files_read_range(const char *start, const char *stop,
                                     const char *format);
 /* Whether a bound lies within a day, hour or minute. */
 bool files_range_splits(const struct clock_range *range, int64_t unit_ns);
+/* False if no reading of the dates of a text table is in the range. */
+bool files_range_may_touch(const struct qres_file *file, const char *start,
+                           const char *stop);
 /* Refuses a range whose rows depend on a doubt of the verdict. */
 int files_check_range(const struct qres_file *file,
                       const struct time_columns *own,

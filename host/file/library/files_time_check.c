@@ -294,6 +294,41 @@ bool files_range_splits(const struct clock_range *range, int64_t unit_ns) {
             splits_unit(range->to, unit_ns));
 }
 
+bool files_range_may_touch(const struct qres_file *file, const char *start,
+                           const char *stop) {
+    const struct time_key *key = &file->printer.times.key;
+    struct qres_moment from = {.clock_ns = INT64_MIN};
+    struct qres_moment to = {.clock_ns = INT64_MAX};
+    struct time_span span = {0};
+    struct table_groups groups;
+    struct fault fault = {0};
+    int64_t margin;
+
+    if (file->printer.source.kind != SOURCE_CSV || key->count == 0) {
+        return true;
+    }
+    if (table_groups_open(&groups, &file->qres, &file->prior.prior, &fault) ==
+        QRES_OK) {
+        (void)time_span_find(&span, key, &groups, &fault);
+    }
+    table_groups_close(&groups);
+    (void)selection_parse_bound("", start, key->format, &from, &fault);
+    (void)selection_parse_bound("", stop, key->format, &to, &fault);
+    if (fault.result != QRES_OK || span.known == 0 ||
+        span.far + span.invalid != 0 || span.first.clock_ns < 0 ||
+        span.last.clock_ns > QRES_MOMENT_FAR - 4 * RANGE_DAY_NS) {
+        return true;
+    }
+    margin = from.has_zone || to.has_zone || span.first.has_zone
+                 ? 2 * RANGE_DAY_NS
+                 : 0;
+    /* A day may have 25 hours. */
+    return to.clock_ns >
+               span.first.clock_ns / RANGE_DAY_NS * RANGE_DAY_NS - margin &&
+           from.clock_ns < span.last.clock_ns / RANGE_DAY_NS * RANGE_DAY_NS +
+                               RANGE_DAY_NS + 60 * RANGE_MINUTE_NS + margin;
+}
+
 /* The doubts that may change which rows are in the range. */
 static unsigned find_decisive_doubts(const struct time_verdict *verdict,
                                      const struct clock_range *range) {
@@ -400,6 +435,7 @@ static bool has_plain_times(const struct qres_file *file,
 int files_check_query(const struct print_job *job, struct fault *fault) {
     const struct qres_file *file = job->file;
     struct fault ignored = {0}; /* reading the rows reports it */
+    struct fault refusal = {0};
     struct time_verdict verdict = {0};
     struct file_sample sample;
     struct time_columns times;
@@ -424,5 +460,11 @@ int files_check_query(const struct print_job *job, struct fault *fault) {
     atomic_store(&file->self->has_sure_times,
                  verdict.doubts == 0 && !verdict.may_be_ordered);
     range = files_read_range(job->from, job->to, times.key.format);
-    return files_check_range(file, &times, &range, &verdict, fault);
+    if (files_check_range(file, &times, &range, &verdict, &refusal) !=
+            QRES_OK &&
+        files_range_may_touch(file, job->from, job->to)) {
+        *fault = refusal;
+        return fault->result;
+    }
+    return QRES_OK;
 }

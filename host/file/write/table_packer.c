@@ -399,6 +399,7 @@ static int begin(struct table_packer *table,
     config.blob_max = BLOB_MAX;
     config.needs = job.rewrite != NULL ? qres_rewrite_format(job.rewrite) : 0;
     if (is_mixed || table->dialect->quotes_strings ||
+        qres_dialect_is_shifted(table->dialect) ||
         table->dialect->head.size > QRES_TABLE_HEAD_MAX) {
         config.needs = QRES_FORMAT(1, 2);
     }

@@ -119,6 +119,14 @@ static int split_head(const struct qres_dialect *dialect,
     }
     result =
         qres_split_line(names, rest, other != 0 ? other : dialect->separator);
+    if (result == QRES_OK && qres_dialect_is_shifted(dialect) &&
+        names->row.cells < QRES_LAYOUT_CELLS_MAX) {
+        struct qres_span *spans = names->spans.items;
+
+        memmove(spans + 1, spans, names->row.cells++ * sizeof *spans);
+        spans[0].size = 0;
+        names->filled++;
+    }
     rest.text += names->row.size;
     rest.size -= names->row.size;
     if (result == QRES_OK) {
@@ -358,6 +366,10 @@ int qres_layout_columns_match(struct qres_layout_columns *columns,
 
     order->count = 0;
     column_union_next_table(&columns->names);
+    if (qres_dialect_is_shifted(columns->dialect) &&
+        qres_split_name(names, 0).size != 0) {
+        result = take_column(columns, no_text, no_text, order);
+    }
     for (uint32_t i = 0; result == QRES_OK && i < names->filled; i++) {
         result = take_column(columns, qres_split_name(names, i),
                              qres_split_cell(units, i), order);
@@ -487,6 +499,9 @@ int qres_layout_columns_dialect(const struct qres_layout_columns *columns,
     }
     if (result == QRES_OK) {
         result = qres_dialect_take(dialect, &header, writer.text.data);
+    }
+    if (result == QRES_OK && qres_dialect_is_shifted(first)) {
+        qres_dialect_shift_names(dialect);
     }
     if (record != NULL) {
         *record = (struct qres_layout_record){

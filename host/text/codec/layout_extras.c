@@ -164,6 +164,30 @@ static enum qres_extra classify_text(const struct qres_dialect *dialect,
                : QRES_EXTRA_NONE;
 }
 
+/*
+ * A line with all cells is stored among the malformed rows only if a writer
+ * took it for a footer, or if its timestamp is in another column.
+ */
+static bool is_untimed_footer(const struct qres_dialect *dialect,
+                              struct qres_cell text) {
+    struct qres_cell cell;
+    bool lacks_time = false;
+    uint32_t count = 0;
+
+    text = qres_row_is_quoted(text) ? qres_cell_bare(text) : text;
+    for (; qres_line_next_bare(&text, dialect->separator, &cell); count++) {
+        if (qres_cell_role_of(cell) == QRES_ROLE_DATE ||
+            qres_cell_has(cell, '"')) {
+            return false;
+        }
+        lacks_time |=
+            !qres_cell_has_digit(cell) &&
+            ((count == 0 && dialect->leads_with_value) ||
+             qres_cell_starts_time_name(qres_dialect_column(dialect, count)));
+    }
+    return lacks_time && count > 1 && count == dialect->columns;
+}
+
 /* Whether a line without an ending is no more than the beginning of a row. */
 static bool is_unfinished(const struct qres_dialect *dialect,
                           struct qres_cell line) {
@@ -257,6 +281,14 @@ enum qres_extra qres_extra_classify(const struct qres_dialect *dialect,
                : QRES_EXTRA_NONE;
 }
 
+bool qres_line_is_final_footer(const struct qres_dialect *dialect,
+                               struct qres_cell line) {
+    return dialect->json_depth == 0 &&
+           dialect->rewrite_kind != QRES_REWRITE_LAYOUT &&
+           is_untimed_footer(dialect, trim_extra(line)) &&
+           qres_extra_classify(dialect, line) == QRES_EXTRA_NONE;
+}
+
 bool qres_line_is_extra(const struct qres_dialect *dialect,
                         struct qres_cell line) {
     struct qres_dialect original = *dialect;
@@ -264,7 +296,8 @@ bool qres_line_is_extra(const struct qres_dialect *dialect,
     bool is_extra;
 
     if (dialect->rewrite_kind != QRES_REWRITE_LAYOUT || line.size == 0) {
-        return qres_extra_classify(dialect, line) != QRES_EXTRA_NONE;
+        return qres_extra_classify(dialect, line) != QRES_EXTRA_NONE ||
+               qres_line_is_final_footer(dialect, line);
     }
     if (line.text[0] != QRES_LAYOUT_MALFORMED) {
         return line.text[0] == QRES_LAYOUT_HEAD;

@@ -5,6 +5,7 @@
  */
 #include "fault.h"
 #include "number_format.h"
+#include "number_text.h"
 #include "table_layout.h"
 #include "text_codec_private.h"
 
@@ -68,54 +69,91 @@ static void mark_malformed(struct qres_layout_guard *guard, uint32_t row) {
     group->open = group->open && row + 1 != group->rows;
 }
 
+/* Empty in a malformed row. */
+static struct qres_cell cell_at(const struct qres_layout_guard *guard,
+                                uint32_t row, uint32_t column) {
+    const struct qres_row_reader *group = guard->group;
+    struct qres_span span =
+        spans_of(group, guard->tracker.columns.dialect->columns, row)[column];
+    struct qres_cell cell = {group->text.data + span.from,
+                             group->odd.data[row] == 0 ? span.size : 0};
+
+    return qres_cell_bare(qres_cell_trim(cell, "", "\r"));
+}
+
 /* 0 if the cell is not a number. */
-static double value_at(const struct qres_row_reader *group, uint32_t columns,
-                       uint32_t row, uint32_t column) {
-    struct qres_span span = spans_of(group, columns, row)[column];
-    struct qres_cell cell = qres_cell_bare(
-        (struct qres_cell){group->text.data + span.from, span.size});
+static double value_of(struct qres_cell cell) {
     struct qres_number number;
 
-    return group->odd.data[row] == 0 &&
-                   qres_number_scan(&number, cell.text, cell.size,
-                                    qres_cell_has(cell, ',') ? ',' : '.')
+    return qres_number_scan(&number, cell.text, cell.size,
+                            qres_cell_has(cell, ',') ? ',' : '.')
                ? qres_real_value(&number, cell)
                : 0;
 }
 
-/* Among labels, only a sum of the rows above tells "Total" from a name. */
-static bool is_final_total(const struct qres_layout_guard *guard, uint64_t row,
-                           struct qres_cell text) {
-    const struct qres_row_reader *group = guard->group;
-    const struct qres_dialect *dialect = guard->tracker.columns.dialect;
-    const struct qres_layout_column *columns =
-        guard->tracker.columns.list.items;
+/*
+ * Whether a number of a row is the rounded sum of several above it. With
+ * `is_strict`, no other number of the row may differ from its sum.
+ */
+static bool has_sums(const struct qres_layout_guard *guard, uint32_t end,
+                     bool is_strict) {
+    bool has_total = false;
 
-    if (guard->group_start != 0 || row < 2 || row >= group->rows ||
-        row + FOOTER_ROWS < group->rows || !group->ended ||
-        group->used != group->text.size || guard->tracker.has_only_rows ||
-        guard->differs || guard->tracker.key >= dialect->columns ||
-        columns[guard->tracker.key].form == QRES_CELL_TIME ||
-        memchr(group->odd.data + row + 1, 0, group->rows - row - 1) != NULL ||
-        qres_extra_classify(dialect, text) != QRES_EXTRA_TOTAL) {
-        return false;
-    }
-    for (uint32_t i = 1; i < dialect->columns; i++) {
-        double total = value_at(group, dialect->columns, (uint32_t)row, i);
+    for (uint32_t i = 0; i < guard->tracker.columns.dialect->columns; i++) {
+        struct qres_cell cell = cell_at(guard, end, i);
+        double total = value_of(cell);
         double rest = total;
         uint32_t terms = 0;
 
-        for (uint32_t k = 0; k < row; k++) {
-            double value = value_at(group, dialect->columns, k, i);
+        for (uint32_t row = 0; total != 0 && row < end; row++) {
+            double term = value_of(cell_at(guard, row, i));
 
-            rest -= value;
-            terms += value != 0;
+            rest -= term;
+            terms += term != 0;
         }
-        if (terms > 1 && fabs(rest) < fabs(total) * SUM_TOLERANCE) {
-            return true;
+        if (fabs(rest) <= 0.5 * pow(10, -qres_cell_count_decimals(cell)) +
+                              SUM_TOLERANCE * fabs(total)) {
+            has_total |= terms > 1;
+        } else if (is_strict) {
+            return false;
         }
     }
-    return false;
+    return has_total && guard->group_start == 0;
+}
+
+/* Whether a line that fits the columns ends the text, and sums it up. */
+static bool is_final_total(const struct qres_layout_guard *guard,
+                           uint64_t index, struct qres_cell text) {
+    const struct qres_layout_tracker *tracker = &guard->tracker;
+    const struct qres_row_reader *group = guard->group;
+    uint32_t row = (uint32_t)(index - guard->group_start);
+    struct qres_dialect dialect;
+    struct qres_cell key;
+
+    if (!group->ended || group->used != group->text.size ||
+        index < guard->group_start || row >= group->rows ||
+        row + FOOTER_ROWS < group->rows || tracker->has_only_rows ||
+        tracker->headers != 0 || tracker->key >= tracker->line.row.cells ||
+        tracker->line.row.cells != tracker->columns.dialect->columns) {
+        return false;
+    }
+    dialect = *tracker->columns.dialect;
+    /* Among labels, only a sum of the rows above tells "Total" from a name. */
+    if (tracker->columns.list.items[tracker->key].form != QRES_CELL_TIME) {
+        return !memchr(group->odd.data + row + 1, 0, group->rows - row - 1) &&
+               qres_extra_classify(&dialect, text) == QRES_EXTRA_TOTAL &&
+               has_sums(guard, row, false);
+    }
+    for (uint32_t i = row; i < group->rows; i++) {
+        if (qres_cell_has_digit(cell_at(guard, i, tracker->key))) {
+            return false;
+        }
+    }
+    dialect.leads_with_value = tracker->key == 0;
+    key = qres_split_cell(&tracker->line, tracker->key);
+    return qres_line_is_extra(&dialect, text) &&
+           (key.size != 0 ? qres_cell_role_of(key) == QRES_ROLE_WORD
+                          : has_sums(guard, row, true));
 }
 
 static int take_line(void *context, enum qres_tracked_kind kind,

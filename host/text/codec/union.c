@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "text_csv.h"
+#include "header_doubts.h"
 #include "fault.h"
 #include "number_text.h"
 #include "table_union.h"
@@ -661,7 +662,9 @@ int qres_union_head(const struct qres_union *table, struct qres_buffer *out) {
         return QRES_OK;
     }
     layout = &table->layouts.items[table->titled];
-    if (union_is_plain(table, layout) || table->names.count == 0) {
+    if ((union_is_plain(table, layout) &&
+         !qres_dialect_is_shifted(&layout->dialect)) ||
+        table->names.count == 0) {
         return qres_buffer_put(out, layout->dialect.head.data,
                                layout->dialect.head.size);
     }

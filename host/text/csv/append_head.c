@@ -187,10 +187,16 @@ static uint32_t find_other_name(const struct qres_dialect *dialect,
                                 const struct qres_dialect *own) {
     /* Release 0.5 kept the delimiters of such a header row in its names. */
     const char ends[] = {(char)qres_header_other_separator(own), '\0'};
+    /* The header row may omit a first column of row names. */
+    uint32_t shift = qres_dialect_column(dialect, 0).size == 0 &&
+                     qres_cell_same(qres_dialect_column(dialect, 1),
+                                    qres_dialect_column(own, 0)) &&
+                     qres_dialect_column(own, 0).size != 0;
 
     for (uint32_t i = 0; i < own->columns || i < dialect->columns; i++) {
         if (!qres_cell_same(
-                qres_cell_trim(qres_dialect_column(dialect, i), "", ends),
+                qres_cell_trim(qres_dialect_column(dialect, i + shift), "",
+                               ends),
                 qres_dialect_column(own, i))) {
             return i;
         }

@@ -3,7 +3,8 @@
  *
  * Module: text/csv. Spec: spec/table.md 2.
  *
- *   u8 crlf | header << 1 | quotes_strings << 2, u8 separator, varint columns,
+ *   u8 crlf | header << 1 | quotes_strings << 2 | row names << 3,
+ *   u8 separator, varint columns,
  *   [header] varint where the header line begins in the head,
  *   [head]   text page with the head
  */
@@ -296,7 +297,11 @@ int qres_dialect_copy(struct qres_dialect *copy,
                                   .crlf = dialect->crlf,
                                   .quotes_strings = dialect->quotes_strings,
                                   .json_depth = dialect->json_depth};
-    return qres_dialect_take(copy, &header, dialect->head.data);
+    RETURN_IF_ERROR(qres_dialect_take(copy, &header, dialect->head.data));
+    if (qres_dialect_is_shifted(dialect)) {
+        qres_dialect_shift_names(copy);
+    }
+    return QRES_OK;
 }
 
 /* Below what the wish says, the rest of the head is found. */
@@ -623,6 +628,11 @@ int qres_dialect_detect_as(struct qres_dialect *dialect,
     }
     if (result != QRES_OK) {
         qres_dialect_free(dialect);
+    } else if (qres_rows_have_names(
+                   dialect, qres_cell_after((struct qres_cell){text, size},
+                                            dialect->head.size))) {
+        qres_dialect_shift_names(dialect);
+        dialect->doubt = QRES_DOUBT_NONE;
     }
     return result;
 }
@@ -640,7 +650,8 @@ int qres_dialect_pack(const struct qres_dialect *dialect,
                       struct qres_buffer *out) {
     struct qres_cell head = {dialect->head.data, dialect->head.size};
     uint8_t bytes[2] = {(uint8_t)(dialect->crlf | dialect->header << 1 |
-                                  dialect->quotes_strings << 2),
+                                  dialect->quotes_strings << 2 |
+                                  qres_dialect_is_shifted(dialect) << 3),
                         dialect->separator};
     int result = qres_buffer_put(out, bytes, sizeof bytes);
 
@@ -680,7 +691,7 @@ static int unpack_fields(struct qres_dialect *dialect,
         ARRAY_FREE(&ends);
     }
     if (result == QRES_OK &&
-        (flags >> 3 != 0 || (dialect->separator == 0 && dialect->columns > 1) ||
+        (flags >> 4 != 0 || (dialect->separator == 0 && dialect->columns > 1) ||
          dialect->head.size > QRES_TABLE_PREAMBLE_MAX ||
          dialect->header_from > dialect->head.size)) {
         result = QRES_E_DATA;
@@ -703,6 +714,9 @@ int qres_dialect_unpack(struct qres_dialect *dialect, const uint8_t *data,
     if (result != QRES_OK) {
         qres_dialect_free(&found);
         return result;
+    }
+    if ((data[0] >> 3 & 1u) != 0) {
+        qres_dialect_shift_names(&found);
     }
     *dialect = found;
     return QRES_OK;

@@ -21,4 +21,14 @@ uint8_t qres_header_other_separator(const struct qres_dialect *dialect);
 uint8_t qres_line_other_separator(struct qres_cell line, uint8_t separator,
                                   uint32_t columns);
 
+/*
+ * Whether `rows` begin with a cell that the header row does not name, as R's
+ * write.table writes them.
+ */
+bool qres_rows_have_names(const struct qres_dialect *dialect,
+                          struct qres_cell rows);
+/* Moves each name to the next column, and leaves the first one unnamed. */
+void qres_dialect_shift_names(struct qres_dialect *dialect);
+bool qres_dialect_is_shifted(const struct qres_dialect *dialect);
+
 #endif
