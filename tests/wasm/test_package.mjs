@@ -224,6 +224,39 @@ test("a truncated file yields its intact rows only if it is partial", () => {
   }
 });
 
+const csvOf = (header, count, row) =>
+  Buffer.from([header, ...Array.from({ length: count }, (_, i) => row(i)), ""].join("\n"));
+
+test("a value never becomes null", () => {
+  const text = csvOf("region,power", 3000, (i) => [["EU", "NA"][i % 2], i === 2900 ? "1.02 kW" : i]);
+
+  for (const table of [qres.open(text), qres.open(qres.compress(text))]) {
+    assert.deepEqual(table.columns.map(({ kind }) => kind), ["text", "text"]);
+    assert.deepEqual(table.texts(0).slice(0, 2), ["EU", "NA"]);
+    assert.equal(table.texts(1)[2900], "1.02 kW");
+    table.close();
+  }
+});
+
+test("dates with two readings are text", () => {
+  const dates = ["01/02/2025", "01/02/2025", "01/02/2025"];
+  const table = qres.open(csvOf("day,level", dates.length, (i) => [dates[i], i]));
+
+  assert.equal(table.columns[0].kind, "text");
+  assert.deepEqual(table.texts(0), dates);
+  table.close();
+});
+
+test("a two-digit year is not in the future", () => {
+  const year = new Date().getUTCFullYear() + 5 - 100;
+  const text = csvOf("day,level", 15, (i) => [`${13 + i}/03/${year % 100}`, i]);
+
+  for (const table of [qres.open(text), decoder.open(qres.compress(text))]) {
+    assert.equal(table.times()[0], Date.UTC(year, 2, 13));
+    table.close();
+  }
+});
+
 test("text in Shift-JIS is decoded", () => {
   const [name, ...states] = ["8FF391D4", "90B38FED", "88D98FED82C582B7"].map((hex) => Buffer.from(hex, "hex"));
   const cells = Array.from({ length: 40 }, (_, i) => [`${i},`, states[i % 2], "\n"]);

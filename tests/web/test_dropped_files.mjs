@@ -71,3 +71,12 @@ test("elapsed time can be zoomed and exported, and the file stays open on other 
     await drop(page, "holes.csv", csv("time,v", (i) => [i === 9 ? "" : at(i), i]));
     await shows(page.locator("header"), "omitting 1 row without a time");
   }));
+
+test("an odd cell leaves its column plotted, and a malformed row is refused", () =>
+  open("explore", async (page) => {
+    await drop(page, "odd.csv", csv("time,power", (i) => [at(i), i === 40 ? "1.02 kW" : i]));
+    await shows(page.locator("header"), "omitting 1 non-numeric cell");
+    await shows(page.locator('.statistics tr:has([title*=":power"]) td:last-child'), "47");
+    await drop(page, "ragged.csv", csv("time,v", (i) => (i === 20 ? [at(i), i, 1, 2] : [at(i), i])));
+    await shows(page.getByRole("alert"), /line 22 is malformed.*qres cat --partial reads the rest/);
+  }));

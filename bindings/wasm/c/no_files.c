@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -226,7 +227,18 @@ off_t __lseek(int fd, off_t offset, int from) {
     return lseek(fd, offset, from);
 }
 
-/* Time and surroundings have no part in what is computed. */
+/* The caller's clock, which decides the century of two-digit years. */
+static time_t clock_s;
+
+__attribute__((export_name("set_clock"))) void module_set_clock(double now_ms) {
+    clock_s = (time_t)(now_ms / 1000);
+}
+int gettimeofday(struct timeval *now, void *zone) {
+    (void)zone;
+    *now = (struct timeval){.tv_sec = clock_s};
+    return 0;
+}
+/* Other clocks and the environment have no part in what is computed. */
 int clock_gettime(clockid_t clock, struct timespec *now) {
     (void)clock;
     *now = (struct timespec){0};

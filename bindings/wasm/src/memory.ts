@@ -17,6 +17,8 @@ export interface Basics {
 /** See module_*.c. */
 export interface Exports extends Basics {
   digest(): number;
+  /** Compression uses it to choose the century of two-digit years. */
+  set_clock(nowMs: number): void;
   bytes(): number;
   bytes_size(): number;
   bytes_free(): void;

@@ -245,6 +245,7 @@ class Module implements Qres {
     const copy = memory.put(text);
     const { name = "file", level, maxError } = options;
 
+    memory.call.set_clock(Date.now());
     try {
       return memory.withStrings(
         [name, level, maxError],

@@ -287,6 +287,7 @@ export function openTable(
   isStrict: boolean,
   { partial = false }: OpenOptions,
 ): OpenTable {
+  memory.call.set_clock(Date.now());
   const copy = memory.put(bytes); // which the module takes over
   const at = memory.withStrings([name], ([names]) =>
     memory.call.open(names, copy, bytes.length, isStrict, partial),

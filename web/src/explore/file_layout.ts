@@ -33,6 +33,16 @@ const wordsOf = (name: string): string =>
 export const numericColumns = ({ columns }: Table): number[] =>
   columns.flatMap(({ kind }, i) => (kind === "integer" || kind === "real" ? i : []));
 
+/** Text columns of numbers with a few odd cells, such as `1.02 kW`, and the count of those cells. */
+export const nearlyNumeric = (table: Table): Map<number, number> =>
+  new Map(
+    table.columns.flatMap(({ kind }, i): [number, number][] => {
+      const filled = kind === "text" ? table.texts(i).filter((text) => /\d/.test(text ?? "")).length : 0;
+      const odd = filled && filled - table.column(i).filter(Number.isFinite).length;
+      return odd > 0 && odd <= (1 - MOST) * filled ? [[i, odd]] : [];
+    }),
+  );
+
 /** Columns with a few distinct words, such as `open` and `closed`. */
 export const stateColumns = (table: Table): number[] =>
   table.columns.flatMap(({ kind }, i) => {
@@ -154,13 +164,14 @@ function isRegular({ codes, count }: Encoded, times: Float64Array): boolean {
  * A column identifies devices if its name says so, or if it is needed to tell rows with the
  * same time apart. A quality flag can differ between such rows too, but is not needed.
  */
-export function findTags(table: Table, { times, columns }: Timing): number[] {
+export function findTags(table: Table, { times, columns }: Timing, odd: Map<number, number>): number[] {
   const moments = encode(times);
   const fieldCount = numericColumns(table).filter((i) => !columns.includes(i)).length;
   const candidates = table.columns.flatMap(({ name, kind }, index) => {
     const [words, isText] = [wordsOf(name), kind === "text"];
     const isNumbered = kind === "integer" && fieldCount > 1 && (DEVICE.test(words) || /^(cpu|core|gpu|fan|unit|index)$/.test(words));
     if (!(isText || isNumbered) || FLAG.test(words) || columns.includes(index)) return [];
+    if (odd.has(index) && !DEVICE.test(words)) return [];
     const own = encode(table.texts(index));
     const isNamed = (isText ? DEVICE : DEVICE_NUMBER).test(words);
     const limit = isNamed && moments.count < table.rows / 2 && words !== "id" ? table.rows : table.rows / 2;

@@ -4,7 +4,7 @@ import module from "../../module/qres.wasm?url";
 import { keyOf } from "../naming";
 import type { Axis } from "./axis";
 import { csvFile } from "./csv_export";
-import { findTags, findTiming, isCounter, numericColumns, rowTiming, stateColumns, type Timing } from "./file_layout";
+import { findTags, findTiming, isCounter, nearlyNumeric, numericColumns, rowTiming, stateColumns, type Timing } from "./file_layout";
 import { bucketsOf } from "./lines";
 import { unique, unitOf } from "./series";
 import type { Alert, Curve, CurveRequest, Download, Range, Series, Source } from "./series";
@@ -21,6 +21,8 @@ export class FileSource implements Source {
   #timeColumns: number[];
   #times: Float64Array;
   #tags: number[];
+  /** The number of odd cells in each text column that is plotted as numbers. */
+  #odd: Map<number, number>;
   /** The column of each field. */
   #fields = new Map<string, number>();
   /** The rows of each device. */
@@ -32,19 +34,19 @@ export class FileSource implements Source {
   static async open(file: File): Promise<FileSource> {
     const [qres, bytes] = await Promise.all([load(module), file.arrayBuffer()]);
     const table = qres.open(new Uint8Array(bytes), file.name);
-    const timing = findTiming(table);
-    const [{ columns }, tags] = [timing, findTags(table, timing)];
-    const source = new FileSource(file.name, table, timing, tags);
-    if (columns.length > 0) source.byRow = new FileSource(file.name, table, { ...rowTiming(table), columns }, tags);
+    const [timing, odd] = [findTiming(table), nearlyNumeric(table)];
+    const [{ columns }, tags] = [timing, findTags(table, timing, odd)];
+    const source = new FileSource(file.name, table, timing, tags, odd);
+    if (columns.length > 0) source.byRow = new FileSource(file.name, table, { ...rowTiming(table), columns }, tags, odd);
     return source;
   }
 
-  private constructor(name: string, table: Table, { axis, times, columns }: Timing, tagColumns: number[]) {
+  private constructor(name: string, table: Table, { axis, times, columns }: Timing, tagColumns: number[], odd: Map<number, number>) {
     const nameAt = (i: number): string => table.columns[i]!.name;
     const hasValues = (i: number) => table.column(i).some(Number.isFinite);
     const isField = (i: number) => !columns.includes(i) && !tagColumns.includes(i);
-    const fields = numericColumns(table).filter((i) => isField(i) && hasValues(i));
-    if (fields.length > 0 || columns.length > 0) fields.push(...stateColumns(table).filter(isField));
+    const fields = [...numericColumns(table), ...odd.keys()].filter((i) => isField(i) && hasValues(i)).sort((a, b) => a - b);
+    if (fields.length > 0 || columns.length > 0) fields.push(...stateColumns(table).filter((i) => isField(i) && !odd.has(i)));
     for (const i of fields.sort((a, b) => +isCounter(nameAt(a)) - +isCounter(nameAt(b)))) {
       this.#fields.set(!nameAt(i) || this.#fields.has(nameAt(i)) ? `${nameAt(i)}#${i}` : nameAt(i), i);
     }
@@ -57,6 +59,7 @@ export class FileSource implements Source {
     this.#times = times;
     this.#timeColumns = columns;
     this.#tags = tagColumns;
+    this.#odd = new Map([...odd].filter(([i]) => isField(i)));
     const tags = this.#tags.map((i) => [nameAt(i) || `#${i}`, table.texts(i)] as const);
     times.forEach((time, row) => {
       if (Number.isNaN(time)) return;
@@ -69,6 +72,11 @@ export class FileSource implements Source {
   /** The number of rows that cannot be plotted on this axis. */
   get untimed(): number {
     return this.#times.filter(Number.isNaN).length;
+  }
+
+  /** The number of cells in numeric fields that cannot be plotted. */
+  get unparsed(): number {
+    return [...this.#odd.values()].reduce((sum, count) => sum + count, 0);
   }
 
   async list(): Promise<Series[]> {
@@ -91,7 +99,7 @@ export class FileSource implements Source {
   }
 
   #isText(column: number): boolean {
-    return this.#table.columns[column]!.kind === "text";
+    return this.#table.columns[column]!.kind === "text" && !this.#odd.has(column);
   }
 
   /** A file has no model of its series: words and columns of 0 and 1 are states, and other numbers are samples. */

@@ -27,7 +27,8 @@
   $effect(() => {
     frame.kind = file ? "File" : "No recorder";
     const skipped = source === file && file?.untimed ? `, omitting ${some(file.untimed, "row")} without a time` : "";
-    frame.status = file ? file.name + skipped : "";
+    const unparsed = file?.unparsed ? `, omitting ${some(file.unparsed, "non-numeric cell")}` : "";
+    frame.status = file ? file.name + skipped + unparsed : "";
     frame.note = file ? "The file stays in this browser. Times without a zone are read as UTC." : "";
     if (!source) frame.facts = [];
   });
