@@ -17,8 +17,9 @@
  * (unsupported format) or QRES_E_FOUND (a required prior is missing).
  *
  * Threads may share a qres_file, but not a qres_rows or a qres_appender. The
- * library has no global state, installs no signal handlers, and starts threads
- * only if the option `threads` is set.
+ * library installs no signal handlers, and starts threads only if the option
+ * `threads` is set. Its only global state is a thread-safe cache of the
+ * dialects of four directories, which it checks against their files.
  */
 #ifndef QRES_FILES_H
 #define QRES_FILES_H

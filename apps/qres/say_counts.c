@@ -104,6 +104,14 @@ void say_unconverted(void *context, const struct qres_error *notice) {
     }
 }
 
+void say_ambiguous(const char *path, const char *column, const char *format,
+                   const char *other) {
+    char text[TIME_WARNING_SIZE];
+
+    time_warning_ambiguous(column, format, other, "--time-format", text);
+    say("%s: %s", path, text);
+}
+
 void say_any_notice(void *context, const struct qres_error *notice) {
     /* The library names the members of its options. */
     static const char *const remedies[][2] = {

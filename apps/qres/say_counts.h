@@ -22,6 +22,9 @@ void say_rounded(const char *name, const struct pack_counts *counts);
 /* A `notice` callback that prints the reports of unconverted cells. */
 void say_unconverted(void *context, const struct qres_error *notice);
 
+/* Says that a column is text, because it fits both formats. */
+void say_ambiguous(const char *path, const char *column, const char *format,
+                   const char *other);
 /* Warns if the dates of a file that was just written may be misread. */
 void say_dates(const char *path, const struct pack_counts *counts);
 /* A `notice` callback that prints all notices. */

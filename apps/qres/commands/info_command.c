@@ -13,7 +13,7 @@
 #include "options.h"
 #include "qres-schema.h"
 #include "reading.h"
-#include "time_columns.h"
+#include "say_counts.h"
 #include "work_list.h"
 
 #define WORDS_SIZE 128
@@ -272,12 +272,8 @@ static enum exit_code info_one(const struct options *options,
     (void)fflush(stdout);
     if (details != NULL && details->time_count != 0 &&
         details->other_format[0] != '\0') {
-        char text[TIME_WARNING_SIZE];
-
-        time_warning_ambiguous(details->columns[details->times[0]].name,
-                               details->time_format, details->other_format,
-                               "--time-format", text);
-        say("%s: %s", reading.in.name, text);
+        say_ambiguous(reading.in.name, details->columns[details->times[0]].name,
+                      details->time_format, details->other_format);
     }
     if (details != NULL && (options->header != NULL || options->skip != 0) &&
         !options->quiet) {

@@ -11,7 +11,7 @@ import numpy as np
 import pandas as pd
 import polars as pl
 import qres
-from frame_checks import noticed, read, run_module, same
+from frame_checks import read, run_module, same
 
 LOG_HEADER = f"qres tail 1 t 0 {0:020} {0:016} {0:08} \n"
 

@@ -277,9 +277,8 @@ bool time_span_is_ordered(const struct qres_shape *shape, const char *format);
 /* ==== Time warning (time_warning.c) ======================================= */
 
 /*
- * Warnings about timestamps that may be misread. Rules:
- * spec/inference.md. `option` is the caller's name for the time
- * format: "--time-format" or "time_format".
+ * The notice about timestamps that remain text. `option` is the caller's name
+ * for the time format: "--time-format" or "time_format".
  */
 
 #define TIME_WARNING_SIZE 400
