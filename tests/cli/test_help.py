@@ -58,7 +58,7 @@ PARSED_ONLY = {
 CHOICE_LINES = {
     "qres compress": "qres compress -f {input}",
     "qres append": "qres compress -f {input} {type} {level} -o a.qres; "
-                   "qres append a.qres {input}",
+                   "qres append -f a.qres {input}",
     "qres merge": "qres merge -f day1.csv -o merged.qres",
     "qres cat": "qres cat day1.csv --filename",
     "qres bench": "qres bench {input}",

@@ -25,6 +25,7 @@ compress -r none
 merge --json packed/keyed.qres tree/updated.csv --key sensor --dry-run --threads 1
 merge --json packed/updated.qres tree/updated.csv --update
 merge packed/keyed.qres tree/updated.csv --key none
+merge --json --force packed/keyed.qres -o misnamed.csv
 merge --json packed/station.qres --delete --to 2026-01-01T02:00 --time sent
 info --json stored/files/station-sent.qres stored/files/station-best.qres
 info --json stored/python/end.qres stored/python/xarray.qres

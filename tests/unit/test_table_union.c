@@ -211,7 +211,7 @@ static const struct joining joinings[] = {
      NULL},
     {"a truncated last row",
      {"a,b,c\n1,2,3\n4,5", "a,b,c\n6,7,8\n"},
-     "a,b,c\n1,2,3\n6,7,8\n",
+     "a,b,c\n1,2,3\n\"# 4,5\"\n6,7,8\n",
      "",
      NULL},
     {"a malformed row keeps the order of its header row",

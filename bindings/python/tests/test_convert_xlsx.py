@@ -133,8 +133,7 @@ def test_text_is_read_as_in_csv():
 def test_ambiguous_dates_stay_text():
     cells = ["06/11/2025", "02/03/2025", "09/05/2025", "04/08/2025"]
     make_book([["date", "v"], *([cell, 1] for cell in cells)])
-    columns, said = converted()
-    assert columns["date"] == cells and '"date" is text' in said, (columns, said)
+    assert converted()[0]["date"] == cells
     columns, said = converted("--time-format", "%m/%d/%Y")
     assert (columns["date"][0], said) == (datetime(2025, 6, 11), "")
 

@@ -11,6 +11,7 @@ import os
 import pickle
 import sys
 import warnings
+from unittest import TestCase
 
 import polars as pl
 import qres
@@ -71,15 +72,13 @@ def test_watch(directory):
         assert qres.watch(table, header=2).columns == ["x", "y", "z"]
 
 
-def test_watch_warns_once(directory):
+def test_watch_ignores_no_value(directory):
     lines = readings(600).splitlines(keepends=True)
     lines[300] = lines[300].rsplit(",", 1)[0] + ",<0.5\n"
     data = ("time,a,b,c\n" + "".join(lines)).encode()
     for path in plain_and_compressed(directory, data):
-        with warnings.catch_warnings(record=True) as caught:
-            warnings.simplefilter("always")
+        with TestCase().assertRaisesRegex(qres.UsageError, '"<0.5" among its numbers'):
             qres.watch(path)
-        assert ["<0.5" in str(one.message) for one in caught] == [True], caught
 
 
 def test_notice_as_error(directory):

@@ -170,8 +170,9 @@ def test_files_with_different_units_give_text(tmp_path):
     for read in READERS:
         with noticed("kW in earlier files but W in this file"):
             table = qres.open(paths)
-        assert read(table, "v") == cells
-        assert read(pickle.loads(pickle.dumps(table)), "v") == cells
+        with noticed("kW in earlier files but W in this file"):
+            copy = pickle.loads(pickle.dumps(table))
+        assert read(table, "v") == read(copy, "v") == cells
 
 
 def test_files_with_the_same_unit_give_numbers(tmp_path):

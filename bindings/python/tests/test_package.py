@@ -185,7 +185,7 @@ def test_kinds_stay(folder):
         for cells in taken:
             with warnings.catch_warnings():
                 warnings.simplefilter("ignore", qres.Notice)  # numbers become texts
-                qres.append(path, {"a": cells})
+                qres.append(path, {"a": cells}, force=cells[0] is None)
         qres.append(path, {"a": []})
         back = qres.open(path)["a"]
         assert len(back) == 1 + len(taken) and back.mask.sum() == 1

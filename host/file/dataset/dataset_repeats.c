@@ -1,10 +1,10 @@
 /*
- * dataset_repeats.c: finds files whose rows are also in a .qres file.
+ * dataset_repeats.c: finds text files whose rows are also in a .qres file.
  *
  * Module: file/dataset. A listing recognises a.csv beside a.qres by its name.
  * After `qres compress --join`, `-o` or `qres append`, only the rows can tell.
  * They are compared by 64-bit hashes, so memory does not grow with their
- * number. A second .qres file with the same checksums counts as a text here.
+ * number.
  */
 #include <string.h>
 
@@ -54,7 +54,6 @@ struct repeat_search {
     ARRAY(struct text_rows *) active; /* those with a run in `seen` */
     ARRAY(struct text_rows *) found;  /* whole, in the current .qres file */
     bool is_lossy;                    /* that file */
-    ARRAY(bool) is_text;              /* by file: it may be a copy */
     struct qres_scan *rows;
     struct qres_scan *in_range;
 };
@@ -290,7 +289,7 @@ static int search_repeats(struct repeat_search *search,
                              0};
     RETURN_IF_ERROR(qres_scan_open(dataset, NULL, &search->rows, NULL));
     for (size_t i = 0; i < count; i++) {
-        if (search->is_text.items[i] && files[i].is_listed) {
+        if (files[i].is_text && files[i].is_listed) {
             RETURN_IF_ERROR(progress_tell(progress, i, 2 * count, &fault));
             RETURN_IF_ERROR(hash_text_file(search, &files[i]));
         }
@@ -301,7 +300,7 @@ static int search_repeats(struct repeat_search *search,
     RETURN_IF_ERROR(qres_scan_open(dataset, &query, &search->in_range, NULL));
     for (size_t i = 0; i < count && search->texts.count != 0; i++) {
         RETURN_IF_ERROR(progress_tell(progress, count + i, 2 * count, &fault));
-        if (!search->is_text.items[i]) {
+        if (!files[i].is_text) {
             match_stored_file(search, &files[i]);
         }
     }
@@ -320,10 +319,8 @@ static int refuse_repeats(const struct repeat_search *search,
                 string_array_add(&search->dataset->copies, file->path));
             search->dataset->skips_repeats = true;
         } else if (text->unseen == 0 &&
-                   (file->is_text
-                        ? are_in_one_branch(file->path, text->holder) ||
-                              (text->varies && !text->is_held_lossy)
-                        : text->varies)) {
+                   (are_in_one_branch(file->path, text->holder) ||
+                    (text->varies && !text->is_held_lossy))) {
             file->is_dropped = true;
             RETURN_IF_ERROR(dataset_incomplete(
                 search->dataset, file->path, fault,
@@ -335,58 +332,30 @@ static int refuse_repeats(const struct repeat_search *search,
     return QRES_OK;
 }
 
-/*
- * Fills `is_text`. Of equal .qres files, the first is the original. A program
- * that appends the same typed rows twice gets them twice.
- */
-static int mark_texts(struct repeat_search *search, bool *has_pair) {
-    const struct qres_dataset *dataset = search->dataset;
-    struct name_table stamps = {0};
-    bool has_text = false;
-    int result = ARRAY_PAD(&search->is_text, dataset->files.count);
-
-    for (size_t i = 0; result == QRES_OK && i < dataset->files.count; i++) {
-        const struct dataset_file *file = &dataset->files.items[i];
-        const uint64_t stamp[] = {file->stamp.size, file->stamp.checksum};
-        uint32_t count = stamps.count;
-
-        if (!file->is_text &&
-            name_table_add(&stamps, (struct qres_cell){(const uint8_t *)stamp,
-                                                       sizeof stamp}) ==
-                NAME_NONE) {
-            result = QRES_E_MEMORY;
-        }
-        search->is_text.items[i] =
-            file->is_text || (stamps.count == count && file->is_listed &&
-                              !file->is_typed && stamp[0] != 0);
-        has_text |= search->is_text.items[i] && file->is_listed;
-    }
-    *has_pair = has_text && stamps.count != 0;
-    name_table_free(&stamps);
-    return result;
-}
-
 int dataset_find_repeats(struct qres_dataset *dataset, uint32_t field_count,
                          struct fault *fault) {
     const struct qres_options options = dataset->reporter.options;
     const struct progress progress = {options.progress, options.context};
     struct repeat_search search = {.dataset = dataset,
                                    .field_count = field_count};
-    bool has_pair = false;
+    bool has_text = false;
+    bool has_stored = false;
     int result;
 
+    for (size_t i = 0; i < dataset->files.count; i++) {
+        const struct dataset_file *file = &dataset->files.items[i];
+
+        has_text |= file->is_text && file->is_listed;
+        has_stored |= !file->is_text;
+    }
     while (search.time_field < dataset->stored_count &&
            !batch_is_time(dataset->info.fields[search.time_field].kind)) {
         search.time_field++;
     }
     /* Without timestamps, equal rows may well be different measurements. */
-    if (search.time_field == dataset->stored_count) {
+    if (!has_text || !has_stored ||
+        search.time_field == dataset->stored_count) {
         return QRES_OK;
-    }
-    result = mark_texts(&search, &has_pair);
-    if (result != QRES_OK || !has_pair) {
-        ARRAY_FREE(&search.is_text);
-        return result;
     }
     dataset_mute(&dataset->reporter.options);
     result = search_repeats(&search, &progress);
@@ -396,7 +365,6 @@ int dataset_find_repeats(struct qres_dataset *dataset, uint32_t field_count,
     /* The caller's own scans must still report a doubtful encoding. */
     atomic_store(&dataset->reporter.claims_warning, false);
     result = result == QRES_OK ? refuse_repeats(&search, fault) : result;
-    ARRAY_FREE(&search.is_text);
     ARRAY_FREE(&search.texts);
     ARRAY_FREE(&search.heads);
     ARRAY_FREE(&search.active);

@@ -67,7 +67,7 @@ static int open_stored_files(struct directory_merge *task) {
     dataset = task->routes.dataset = task->dataset;
     if (dataset->skips_repeats) {
         return fault_set(&merge->fault, QRES_E_DATA,
-                         "a file in it repeats the rows of a .qres file, "
+                         "a text file in it repeats the rows of a .qres file, "
                          "and would then be read as well; remove that copy");
     }
     if (dataset->time_names[1][0] != '\0' && merge_removes_rows(merge)) {

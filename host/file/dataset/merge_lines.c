@@ -57,6 +57,10 @@ static int assemble_line(void *context, uint32_t row, uint32_t column,
     bool is_piece = is_malformed && cell.size == QRES_TABLE_LINE_MAX;
 
     line->size = column == 0 || is_malformed ? 0 : line->size;
+    /* Above other rows, a footer with all cells would become a row. */
+    if (is_malformed && qres_line_is_final_footer(dialect, cell)) {
+        RETURN_IF_ERROR(qres_buffer_put(line, "# ", 2));
+    }
     RETURN_IF_ERROR(qres_buffer_put(line, cell.text, cell.size));
     if (!is_malformed && column + 1 < dialect->columns) {
         return qres_buffer_put(line, &dialect->separator, 1);

@@ -131,9 +131,7 @@ static int put_json_cell(struct text_export *export, uint32_t index,
             return format_put(writer, number);
         }
         RETURN_IF_ERROR(note_json_string(printer, index, meaning, cell));
-        if (printer_is_null(printer, meaning, cell) ||
-            (meaning->is_declared && meaning->kind != QRES_MEANING_TEXT &&
-             meaning->kind != QRES_MEANING_TIME)) {
+        if (printer_is_null(printer, meaning, cell)) {
             return format_put(writer, "null");
         }
     }

@@ -646,15 +646,19 @@ static void try_halves(struct completion *search) {
 int time_future_century(const struct time_cells *cells,
                         const struct time_reading *reading) {
     const char *format = reading->key.format;
+    int64_t last_day = reading->course.high / TIME_DAY_NS;
     int today[3];
 
+    /* A later time has four digits, as the placeholder 9999-12-31 does. */
+    if (qres_moment_find(format, "y") == NULL ||
+        qres_moment_find(format, "C") != NULL ||
+        last_day > qres_timestamp_days(2050, 1, 1)) {
+        return 0;
+    }
     /* A clock that was never set is before this rule existed. */
-    return qres_moment_find(format, "y") != NULL &&
-                   qres_moment_find(format, "C") == NULL &&
-                   qres_timestamp_date(cells->now_s / 86400, today) &&
+    return qres_timestamp_date(cells->now_s / 86400, today) &&
                    today[0] >= 2026 &&
-                   reading->course.high / TIME_DAY_NS >=
-                       qres_timestamp_days(today[0] + 2, 1, 1)
+                   last_day >= qres_timestamp_days(today[0] + 2, 1, 1)
                ? today[0] + 2 - 100
                : 0;
 }

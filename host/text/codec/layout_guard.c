@@ -93,16 +93,20 @@ static double value_of(struct qres_cell cell) {
 
 /*
  * Whether a number of a row is the rounded sum of several above it. With
- * `is_strict`, no other number of the row may differ from its sum.
+ * `is_strict`, all are. Otherwise a total over earlier row groups, whose rows
+ * are gone, need only exceed the sum of this one.
  */
 static bool has_sums(const struct qres_layout_guard *guard, uint32_t end,
                      bool is_strict) {
+    bool is_partial = guard->group_start != 0 && !is_strict;
     bool has_total = false;
 
     for (uint32_t i = 0; i < guard->tracker.columns.dialect->columns; i++) {
         struct qres_cell cell = cell_at(guard, end, i);
         double total = value_of(cell);
         double rest = total;
+        double tolerance = 0.5 * pow(10, -qres_cell_count_decimals(cell)) +
+                           SUM_TOLERANCE * fabs(total);
         uint32_t terms = 0;
 
         for (uint32_t row = 0; total != 0 && row < end; row++) {
@@ -111,14 +115,13 @@ static bool has_sums(const struct qres_layout_guard *guard, uint32_t end,
             rest -= term;
             terms += term != 0;
         }
-        if (fabs(rest) <= 0.5 * pow(10, -qres_cell_count_decimals(cell)) +
-                              SUM_TOLERANCE * fabs(total)) {
-            has_total |= terms > 1;
+        if (fabs(rest) < tolerance || (is_partial && rest * total > 0)) {
+            has_total |= terms > (is_strict ? 2 : 1);
         } else if (is_strict) {
             return false;
         }
     }
-    return has_total && guard->group_start == 0;
+    return has_total;
 }
 
 /* Whether a line that fits the columns ends the text, and sums it up. */
@@ -152,8 +155,8 @@ static bool is_final_total(const struct qres_layout_guard *guard,
     dialect.leads_with_value = tracker->key == 0;
     key = qres_split_cell(&tracker->line, tracker->key);
     return qres_line_is_extra(&dialect, text) &&
-           (key.size != 0 ? qres_cell_role_of(key) == QRES_ROLE_WORD
-                          : has_sums(guard, row, true));
+           (key.size == 0 || qres_cell_role_of(key) == QRES_ROLE_WORD) &&
+           has_sums(guard, row, key.size == 0);
 }
 
 static int take_line(void *context, enum qres_tracked_kind kind,
