@@ -273,7 +273,7 @@ static void counts_what_is_left_out(void **state) {
     struct source source = {0};
 
     (void)state;
-    (void)snprintf(all, sizeof all, "%s,40,1\nrestart,41,1\n", text);
+    (void)snprintf(all, sizeof all, "%s,40,1\n2025-06-31 00:00,41,1\n", text);
     file = open_bytes(all, strlen(all));
     assert_int_equal(
         qres_file_export(file, &span, QRES_CSV, take_text, &source, &error),

@@ -332,8 +332,8 @@ class Archive:
             status = self.command(*words, **fault).returncode
         rows, is_unfinished = self.read()
         outcome = {0: "done", -9: "killed", 3: "failed"}.get(status, "refused")
-        if outcome == "refused":
-            assert tree() == old_tree
+        if outcome == "refused":  # it may remove the lock file of a killed merge
+            assert tables() == old_tables and tree().items() <= old_tree.items()
         elif outcome == "failed" and not is_unfinished:
             assert tables() == old_tables
         if fault:

@@ -173,7 +173,7 @@ def test_kinds_stay(folder):
     path, time = folder / "a.qres", np.array(["2025-01-01"], "M8[s]")
     for first, refused, taken in (([1.5], (["x"], time), ([2], [None])),
                                   (time, (["x"], [1]), (time + 1, [None])),
-                                  (["x"], (), ([1], time, [None]))):
+                                  (["x"], ([1], time), (["y"], [None]))):
         qres.write(path, {"a": first})
         for cells in refused:
             try:
@@ -183,9 +183,7 @@ def test_kinds_stay(folder):
             else:
                 raise AssertionError(f"{cells} went to {first}")
         for cells in taken:
-            with warnings.catch_warnings():
-                warnings.simplefilter("ignore", qres.Notice)  # numbers become texts
-                qres.append(path, {"a": cells}, force=cells[0] is None)
+            qres.append(path, {"a": cells}, force=cells[0] is None)
         qres.append(path, {"a": []})
         back = qres.open(path)["a"]
         assert len(back) == 1 + len(taken) and back.mask.sum() == 1

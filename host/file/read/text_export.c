@@ -87,11 +87,7 @@ static int note_json_string(struct printer *printer, uint32_t index,
         (meaning->is_declared && meaning->kind != QRES_MEANING_TIME)) {
         return note_unconverted(printer, index, cell, false);
     }
-    /* Timestamps are printed as they are, so only words are noticed. */
-    return meaning->kind == QRES_MEANING_TIME &&
-                   qres_cell_form_of(cell) == QRES_CELL_WORD
-               ? note_unconverted(printer, index, cell, true)
-               : QRES_OK;
+    return QRES_OK; /* timestamps are printed as they are */
 }
 
 static int put_json_timestamp(struct text_export *export, uint32_t index,
