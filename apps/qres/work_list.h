@@ -58,8 +58,8 @@ enum exit_code work_list_run(const struct options *options,
                              enum command_id command, work_prepare *prepare,
                              work_call *call, void *context);
 
-/* Adds the paths of at least all items beside this one. Thread-safe. */
-int work_item_list_paths(void *item, struct string_array *paths);
+/* Adds at least the paths beside the item `context`. Thread-safe. */
+int work_item_list_paths(void *context, struct string_array *paths);
 
 /* Creates the directories of `mirror`, as private as those of `path`. */
 int work_item_make_directories(const struct work_item *item,

@@ -116,6 +116,7 @@ static bool is_storable(uint32_t type) {
            type == DUCK_TYPE_SQLNULL;
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): as deep as DuckDB's own types */
 static void check_type(const struct copy_statement *statement,
                        struct duck_call call, const char *column,
                        duck_logical_type type) {

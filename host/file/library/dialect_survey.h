@@ -50,7 +50,7 @@ struct dialect_scope {
  * The `ask` of a struct dialect_source whose context is a scope. Files that
  * cannot be read do not count. Thread-safe.
  */
-uint8_t dialect_survey(void *scope, enum dialect_question question,
+uint8_t dialect_survey(void *context, enum dialect_question question,
                        uint32_t header);
 
 /* files_compress.c: qres_compress_file with scope.has_all_inputs. */

@@ -194,7 +194,7 @@ int appender_fold(struct qres_appender *appender, bool all,
 /* ==== Files dates (files_dates.c) ========================================= */
 
 /* The `ask` of file->dialect. */
-uint8_t files_ask_dialect(void *file, enum dialect_question question,
+uint8_t files_ask_dialect(void *context, enum dialect_question question,
                           uint32_t header);
 
 /* ==== Files rows (files_rows.c) =========================================== */

@@ -91,6 +91,7 @@ static int64_t count_parts(const struct ArrowSchema *field) {
 /* ---- the schema --------------------------------------------------------- */
 
 /* `field` is a copy with the full name, and nullable if a parent is. */
+/* NOLINTNEXTLINE(misc-no-recursion): bounded by FLAT_DEPTH_MAX */
 static int add_flat_fields(struct flat_owner *owner,
                            const struct ArrowSchema *field, unsigned depth) {
     int64_t count = count_parts(field);
@@ -275,6 +276,7 @@ static int add_flat_array(struct flat_owner *owner, const char *format,
     return ARRAY_PUSH(&owner->arrays, copy);
 }
 
+/* NOLINTNEXTLINE(misc-no-recursion): bounded by FLAT_DEPTH_MAX */
 static int add_flat_arrays(struct flat_owner *owner,
                            const struct ArrowSchema *field,
                            const struct ArrowArray *array,
