@@ -38,6 +38,7 @@ LOSS = re.compile(
 ALLOWED = {
     "skipped %llu %srow": "--partial asks for it",
     "omitted %u text column": "--npy asks for an array of numbers",
+    "text columns omitted from the array": "QRES_NPY asks for an array of numbers",
     "%s: skipped: %s": "compress -r names an entry that holds no table",
     "all input files were skipped": "the command fails",
     "their order and unused ones are not stored": "metadata of categories",

@@ -113,8 +113,10 @@ function compareColumn(table, column, cells) {
   const kind = whole.kind(table, column);
   const logical = whole.logical(table, column, 0);
   const texts = strings(whole.texts(table, column));
+  // A null that is alone in its row is printed as "", because readers skip empty lines.
+  const missing = kind === TEXT && whole.columns(table) === 1 ? "" : null;
   const printed = (cell) =>
-    logical === BINARY && cell !== null ? `0x${Buffer.from(cell).toString("hex")}` : cell;
+    logical === BINARY && cell !== null ? `0x${Buffer.from(cell).toString("hex")}` : (cell ?? missing);
 
   assert.deepEqual(texts.map(printed).map(trimmed), cells.map(trimmed));
   if (kind !== TEXT) {

@@ -122,7 +122,7 @@ class Source:
 
 def source_for_copy(frame: Any) -> tuple[Source, Optional[str]]:
     """For a new file, with the bounds and the time option that its metadata lists."""
-    schema = getattr(frame, "schema", None)
+    schema: Any = getattr(frame, "schema", None)
     if not hasattr(schema, "with_metadata"):
         return Source(frame), None
     rest, time = take_time_metadata(flat := flat_schema(schema))

@@ -18,7 +18,7 @@ from .arrow import origin_item
 from .arrow_pandas import stored_index
 from .calls import Calls, Progress, text_of
 from .columns import DTYPES, Column, Gathered, GatheredForArrow
-from .errors import DataError, notify
+from .errors import DataError
 from .fields import Field, read_field
 from .listing import PathLike
 from .logical import Logical, decode_values

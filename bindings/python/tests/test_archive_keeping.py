@@ -17,7 +17,7 @@ import pandas as pd
 import polars as pl
 import pyarrow as pa
 import qres
-from frame_checks import noticed, posix_only, read, rejected, run_module, same
+from frame_checks import posix_only, read, rejected, run_module, same
 
 INPUTS = (lambda frame: frame, pl.from_pandas,
           lambda frame: pa.Table.from_pandas(frame, preserve_index=False))

@@ -199,7 +199,7 @@ def test_skipped_files_fail_only_if_they_hold_rows(directory):
     expect("logs", 24)
     save("logs/notes.txt", "Logger replaced on 2 June.\nBattery low, again.\n")
     save("logs/sites.txt", "site,height\nnorth,3\n")
-    save("logs/TODO", "calibrate\n")
+    save("logs/NOTES", "calibrate\n")
     save("logs/export.csv", "")
     qres.convert("logs/sites.txt", "logs/other.parquet")
     expect("logs", 24)

@@ -506,7 +506,8 @@ def test_a_file_without_a_stored_century_is_not_in_the_future(tmp_path):
         )):
             path = tmp_path / f"{count} {number}.csv"
             pd.DataFrame({**columns, "v": 1}).to_csv(path, index=False)
-            with mock.patch.dict(os.environ, QRES_CLOCK="0,2500000000,1"):  # 79 years on
+            in_79_years = "0,2500000000,1"
+            with mock.patch.dict(os.environ, QRES_CLOCK=in_79_years):
                 command("compress", path)
             path = path.with_suffix(".qres")
             command("verify", path)
