@@ -9,11 +9,13 @@ export interface Basics {
 /** See module_*.c. */
 export interface Exports extends Basics {
     digest(): number;
+    /** Compression uses it to choose the century of two-digit years. */
+    set_clock(nowMs: number): void;
     bytes(): number;
     bytes_size(): number;
     bytes_free(): void;
     compress(name: number, text: number, size: number, level: number, maxError: number): number;
-    open(name: number, bytes: number, size: number, isStrict: boolean): number;
+    open(name: number, bytes: number, size: number, isStrict: boolean, isPartial: boolean): number;
     close(table: number): void;
     rows(table: number): number;
     columns(table: number): number;
@@ -46,6 +48,8 @@ export declare class Memory<Calls extends Basics = Exports> {
     withStrings<const S extends readonly (string | undefined)[], T>(strings: S, use: (places: {
         [K in keyof S]: number;
     }) => T): T;
+    /** The bytes of a string, until the next call. */
+    view(at: number): Uint8Array;
     string(at: number): string;
     uint8(at: number, count: number): Uint8Array;
     int32(at: number, count: number): Int32Array;

@@ -29,9 +29,13 @@ export class Memory {
             });
         }
     }
-    string(at) {
+    /** The bytes of a string, until the next call. */
+    view(at) {
         const bytes = new Uint8Array(this.call.memory.buffer);
-        return new TextDecoder().decode(bytes.subarray(at, bytes.indexOf(0, at)));
+        return bytes.subarray(at, bytes.indexOf(0, at));
+    }
+    string(at) {
+        return new TextDecoder().decode(this.view(at));
     }
     uint8(at, count) {
         return new Uint8Array(this.call.memory.buffer, at, count).slice();

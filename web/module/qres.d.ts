@@ -1,6 +1,7 @@
 import { type Source } from "./bytes_of.js";
 import type { Logical, TimeUnit } from "./logical.js";
-export type { Logical, TimeUnit };
+import { type OpenOptions } from "./table.js";
+export type { Logical, OpenOptions, TimeUnit };
 /** Compression settings. The defaults are those of `qres compress`. */
 export interface CompressOptions {
     /** The file name to show in error messages. Default: "file". */
@@ -143,7 +144,7 @@ export interface Verdict {
  * arrays are copies. Methods throw an Error on failure.
  */
 export interface Table {
-    /** The number of rows. */
+    /** The number of rows. Like a read, it throws if some cannot be read. */
     readonly rows: number;
     readonly columns: Column[];
     /** The size as a .qres file, in bytes. */
@@ -194,7 +195,7 @@ export interface Qres {
      * Opens a copy of a .qres file or text table; the caller must close it.
      * `name` appears in error messages.
      */
-    open(bytes: Uint8Array, name?: string): Table;
+    open(bytes: Uint8Array, name?: string, options?: OpenOptions): Table;
     /** Compresses a text table and returns the .qres file. */
     compress(text: Uint8Array, options?: CompressOptions): Uint8Array;
     compress(text: Uint8Array, options?: CompressSettings): Uint8Array;

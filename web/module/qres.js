@@ -20,13 +20,14 @@ class Module {
         }
         return digest;
     }
-    open(bytes, name = "file") {
-        return openTable(this.#memory, bytes, name, false);
+    open(bytes, name = "file", options = {}) {
+        return openTable(this.#memory, bytes, name, false, options);
     }
     compress(text, options = {}) {
         const memory = this.#memory;
         const copy = memory.put(text);
         const { name = "file", level, maxError } = options;
+        memory.call.set_clock(Date.now());
         try {
             return memory.withStrings([name, level, maxError], ([names, levels, errors]) => taken(memory, memory.call.compress(names, copy, text.length, levels, errors)));
         }

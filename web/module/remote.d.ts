@@ -1,4 +1,4 @@
-import type { Qres, Table } from "./qres.js";
+import type { OpenOptions, Qres, Table } from "./qres.js";
 /** `target` is the id of the call that opened it; without: the module itself. */
 export interface Call {
     id: number;
@@ -19,7 +19,7 @@ type Later<T> = {
 };
 export type RemoteTable = Later<Table> & Pick<Table, "rows" | "columns" | "size" | "textSize">;
 export type RemoteQres = Omit<Later<Qres>, "open"> & {
-    open(bytes: Uint8Array, name?: string): Promise<RemoteTable>;
+    open(bytes: Uint8Array, name?: string, options?: OpenOptions): Promise<RemoteTable>;
     /** Ends the worker, and with it all that is under way. */
     end(): void;
 };

@@ -69,8 +69,8 @@ export async function connect(worker, source) {
         digest: ask("digest"),
         compress: ask("compress"),
         text: ask("text"),
-        async open(bytes, name) {
-            const [id, answer] = line.call("open", [bytes, name]);
+        async open(bytes, name, options) {
+            const [id, answer] = line.call("open", [bytes, name, options]);
             const about = await answer;
             const calls = TABLE_CALLS.map((call) => [call, ask(call, id)]);
             return { ...about, ...Object.fromEntries(calls) };

@@ -28,8 +28,15 @@ export function serve(load, opener, describe) {
         if (name !== opener || target !== undefined) {
             return result;
         }
-        opened.set(id, result);
-        return describe(result);
+        try {
+            const about = describe(result);
+            opened.set(id, result);
+            return about;
+        }
+        catch (error) {
+            result.close();
+            throw error;
+        }
     };
     scope.addEventListener("message", ({ data }) => {
         loaded ??= load(String(data.args[0]));

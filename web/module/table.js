@@ -3,7 +3,7 @@
  *
  * Bindings: wasm. qres.ts documents its interface.
  */
-import { cellText, LOGICALS, TIME_UNITS } from "./logical.js";
+import { cellText, decoderOf, LOGICALS, TIME_UNITS } from "./logical.js";
 import { columnOf, Opened } from "./memory.js";
 const KINDS = [
     ...["real", "real"],
@@ -22,14 +22,19 @@ export function taken(memory, result) {
     memory.call.bytes_free();
     return bytes;
 }
+/** Decodes the strings that the module has returned so far. */
+function decoderOfTable(memory, table) {
+    return decoderOf(memory.string(memory.call.words(table, 0, 4)));
+}
 /**
  * Copies and frees a struct module_strings. A null becomes the result of
  * `nullOf`, which receives its original text, such as "NA".
  */
-function takeStrings(memory, at, logical, nullOf) {
+function takeStrings(memory, table, at, logical, nullOf) {
     if (at === 0) {
         throw memory.error();
     }
+    const decode = decoderOfTable(memory, table);
     const { buffer } = memory.call.memory;
     const [bytes, offsets, marks, count] = memory.seven(at);
     // The low halves of int64 offsets.
@@ -37,20 +42,21 @@ function takeStrings(memory, at, logical, nullOf) {
     const heap = new Uint8Array(buffer, bytes);
     const strings = Array.from(memory.uint8(marks, count), (mark, row) => {
         const cell = heap.subarray(ends[2 * row], ends[2 * row + 2]);
-        return mark === 0 ? nullOf(cellText(cell)) : cellText(cell, logical);
+        return mark === 0 ? nullOf(cellText(cell, decode)) : cellText(cell, decode, logical);
     });
     memory.call.strings_free();
     return strings;
 }
 function describeColumn(memory, table, index) {
     const call = memory.call;
-    const [name, unit, spelled, zone] = [0, 1, 2, 3].map((what) => memory.string(call.words(table, index, what)));
+    const decode = decoderOfTable(memory, table);
+    const [name, unit, spelled, zone] = [0, 1, 2, 3].map((what) => decode(memory.view(call.words(table, index, what))));
     const part = (what) => call.logical(table, index, what);
     const logical = LOGICALS[part(0)] ?? "plain";
     const scale = part(3);
     const categories = part(4) === 0
         ? null
-        : takeStrings(memory, call.categories(table, index), logical, () => null);
+        : takeStrings(memory, table, call.categories(table, index), logical, () => null);
     return {
         name,
         kind: scale !== 0 ? "real" : (KINDS[call.kind(table, index)] ?? "text"),
@@ -66,19 +72,26 @@ function describeColumn(memory, table, index) {
     };
 }
 export class OpenTable extends Opened {
-    rows;
     columns = [];
     size;
     #memory;
+    #rows;
     constructor(memory, at) {
         super(memory, at, "table");
         const call = memory.call;
         this.#memory = memory;
-        this.rows = call.rows(at);
         this.size = call.size(at);
         for (let i = 0; i < call.columns(at); i++) {
             this.columns.push(describeColumn(memory, at, i));
         }
+    }
+    /** The module sizes its arrays by this count, so it precedes their calls. */
+    get rows() {
+        const count = this.#rows ?? this.#memory.call.rows(this.at);
+        if (count < 0) {
+            throw this.#memory.error();
+        }
+        return (this.#rows = count);
     }
     get textSize() {
         const size = this.#memory.call.text_size(this.at);
@@ -96,17 +109,17 @@ export class OpenTable extends Opened {
         const isAlone = call.time_column(this.at, 1) < 0;
         return isAlone && this.columns[index]?.kind === "time"
             ? this.column(index)
-            : this.#takeNumbers(call.times(this.at));
+            : this.#takeNumbers(this.rows, call.times(this.at));
     }
     column(index) {
-        return this.#takeNumbers(this.#memory.call.numbers(this.at, columnOf(this.columns, index)));
+        return this.#takeNumbers(this.rows, this.#memory.call.numbers(this.at, columnOf(this.columns, index)));
     }
-    #takeNumbers(at) {
+    #takeNumbers(count, at) {
         const memory = this.#memory;
         if (at === 0) {
             throw memory.error();
         }
-        const numbers = memory.float64(at, this.rows);
+        const numbers = memory.float64(at, count);
         memory.call.release(at);
         return numbers;
     }
@@ -117,7 +130,7 @@ export class OpenTable extends Opened {
     strings(index, nullOf) {
         const memory = this.#memory;
         const at = memory.call.texts(this.at, columnOf(this.columns, index));
-        return takeStrings(memory, at, this.columns[index]?.logical, nullOf);
+        return takeStrings(memory, this.at, at, this.columns[index]?.logical, nullOf);
     }
     file() {
         return this.#memory.uint8(this.#memory.call.file(this.at), this.size);
@@ -127,8 +140,8 @@ export class OpenTable extends Opened {
     }
     replay(index, allowedError) {
         const memory = this.#memory;
-        const at = memory.call.replay(this.at, columnOf(this.columns, index), allowedError);
         const rows = this.rows;
+        const at = memory.call.replay(this.at, columnOf(this.columns, index), allowedError);
         if (at === 0) {
             throw memory.error();
         }
@@ -147,8 +160,8 @@ export class OpenTable extends Opened {
     }
     guesses(index) {
         const memory = this.#memory;
-        const at = memory.call.guesses(this.at, columnOf(this.columns, index));
         const rows = this.rows;
+        const at = memory.call.guesses(this.at, columnOf(this.columns, index));
         const taps = 8;
         if (at === 0) {
             throw memory.error();
@@ -201,9 +214,10 @@ export class OpenTable extends Opened {
     }
 }
 /** Opens a copy of a file. `isStrict` refuses all but intact .qres files. */
-export function openTable(memory, bytes, name, isStrict) {
+export function openTable(memory, bytes, name, isStrict, { partial = false }) {
+    memory.call.set_clock(Date.now());
     const copy = memory.put(bytes); // which the module takes over
-    const at = memory.withStrings([name], ([names]) => memory.call.open(names, copy, bytes.length, isStrict));
+    const at = memory.withStrings([name], ([names]) => memory.call.open(names, copy, bytes.length, isStrict, partial));
     if (at === 0) {
         throw memory.error();
     }

@@ -1,1 +1,0 @@
-var e=new URL(`jena-CmJmgP12.qres`,import.meta.url).href;export{e as t};

@@ -1,1 +1,0 @@
-import{Jn as e}from"./index-CZfzK1kn.js";e();

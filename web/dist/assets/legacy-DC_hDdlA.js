@@ -1,0 +1,1 @@
+import{Jn as e}from"./index-870d5Rdd.js";e();
