@@ -80,7 +80,8 @@ static void power_fails_at_any_moment(void **state) {
         stores += world.hosts[i].stores;
     }
     assert_true(stores > 2 * MOMENTS / THINNED);
-    live(12 * SECOND_US);
+    /* A link to a restarted peer may last until its 30 s of patience end. */
+    live((30 + 12) * SECOND_US);
     assert_agreement();
     end();
 }
