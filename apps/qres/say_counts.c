@@ -26,6 +26,10 @@ void say_mended(const char *name, const struct pack_counts *counts) {
             name,
             counts->misplaced != 0 ? "its header row changes"
                                    : "some rows have fewer or more cells");
+    } else if (counts->malformed != 0) {
+        say("%s: warning: queries will refuse %" PRIu64 " malformed row%s; "
+            "`qres decompress` restores all of the text",
+            name, counts->malformed, counts->malformed == 1 ? "" : "s");
     }
     if (counts->similar[0][0] != '\0') {
         say("%s: warning: a later header row has \"%s\" instead of \"%s\", so "

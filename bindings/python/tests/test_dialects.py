@@ -291,6 +291,27 @@ def test_file_that_continues_in_another_order_is_open(tmp_path):
             assert [column(path, "time") for path in paths] == wanted, paths
 
 
+def test_files_that_fit_only_in_another_order_are_open(tmp_path):
+    for name, proven, others in (
+            ("site", ["13/03", "14/03"], ["03/01", "03/02", "03/03", "03/04"]),
+            ("excel", ["30/05", "31/05", "01/06", "03/06", "04/06"], ["6/2"])):
+        paths = [write(tmp_path / name / f"{i}.csv", "time,v",
+                       *(f"{day}/2025 {hour:02}:00,1" for hour in range(24)))
+                 for i, day in enumerate(others + proven)]
+        assert column(paths[0], "time")[0] == f"{others[0]}/2025 00:00", name
+
+
+def test_usual_mark_is_refused_beside_a_directory_with_the_other(tmp_path):
+    for first, second in ("06", "07"), ("07", "06"):
+        root = tmp_path / first
+        write(root / first / "a.tsv", "n\tv\tt", "1\t1.123\t20,5")
+        write(root / second / "a.tsv", "n\tv\tt", "2\t1.100\t")
+        with raises(qres.QresError, "an unclear mark"):
+            column(root)
+        write(root / second / "a.tsv", "n\tv\tt", "2\t1.25\t")
+        assert sorted(column(root)) == [1.25, 1123]
+
+
 def test_declared_type_has_one_reading_in_a_directory(tmp_path):
     write(tmp_path / "a.csv", "n;v;t", "1;1.100;20,5")
     write(tmp_path / "b.csv", "n;v;t;x", "2;1.100;;1")

@@ -245,8 +245,10 @@ class Archive:
         form = "%d/%m/%Y %H:%M" if self.kind == "day first" else "%F %T"
         rows.to_csv(f"{stem}.csv", index=False, date_format=form)
         if not is_new:
+            # A day that is alone in its directory does not show its order of dates.
+            hint = ["--time-format", form] * (self.layout == "calendar")
             subprocess.run([sys.argv[2], "compress", "-q", f"{stem}.csv", "--group",
-                            "1500"], check=True, capture_output=True)
+                            "1500", *hint], check=True, capture_output=True)
             os.remove(f"{stem}.csv")
         return f"{stem}.csv"
 

@@ -40,7 +40,8 @@ def make_file(directory, changes=()):
         lines[row] = line
     text, path = directory / "table.csv", directory / "table.qres"
     text.write_text("time,n,note\n" + "\n".join(lines) + "\n")
-    command("compress", "-qf", "--group", GROUP, text, "-o", path)
+    with warnings.catch_warnings(action="ignore"):  # about malformed rows
+        command("compress", "-qf", "--group", GROUP, text, "-o", path)
     text.unlink()
     return path
 

@@ -256,25 +256,6 @@ static int group_findings(struct anomaly_scan *scan) {
 
 /* ---- the scan ----------------------------------------------------------- */
 
-static void report_notices(const struct watch_tables *all) {
-    const struct qres_options *options = &all->options;
-
-    for (size_t i = 0; i < all->count; i++) {
-        const struct watch_table *table = &all->tables[i];
-        size_t skipped = table->order.row_count - table->order.count;
-        struct qres_error notice = {0};
-
-        if (skipped != 0) {
-            (void)snprintf(notice.text, sizeof notice.text,
-                           "%.200s: skipped %zu row%s without a valid "
-                           "timestamp; if that is "
-                           "unexpected, check --time and --time-format",
-                           table->path, skipped, skipped == 1 ? "" : "s");
-            options->notice(options->context, &notice);
-        }
-    }
-}
-
 static int run_scan(struct anomaly_scan *scan,
                     const struct anomaly_request *request,
                     struct qres_error *error) {
@@ -318,9 +299,6 @@ int anomaly_scan_open(struct anomaly_scan **scan,
     if (result != QRES_OK) {
         anomaly_scan_close(made);
         return result;
-    }
-    if (made->tables.options.notice != NULL) {
-        report_notices(&made->tables);
     }
     *scan = made;
     return QRES_OK;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "file_dataset_private.h"
+#include "number_text.h"
 #include "output_name.h"
 #include "state_file.h"
 
@@ -325,4 +326,53 @@ bool dataset_holds_rows(const struct qres_input *input,
     }
     qres_file_close(file);
     return holds_rows;
+}
+
+/* ---- exports without rows ----------------------------------------------- */
+
+static int collect_short_text(void *buffer, const void *bytes, size_t size) {
+    const struct qres_buffer *text = buffer;
+
+    return text->size + size > SAMPLE_SIZE ||
+           qres_buffer_put(buffer, bytes, size) != QRES_OK;
+}
+
+/* Digits need the header row, without which they may be of another table. */
+static bool lacks_readings(struct qres_dialect dialect, struct qres_cell text) {
+    struct qres_cell names =
+        qres_line_at(qres_buffer_view(&dialect.head), dialect.header_from);
+    bool has_names = false;
+
+    dialect.rewrite_kind = 0; /* the lines are as in the original */
+    for (size_t at = 0; at < text.size;) {
+        struct qres_cell line = qres_text_next_line(text, &at);
+
+        if (!qres_line_is_extra(&dialect, line)) {
+            return false;
+        }
+        has_names |=
+            dialect.header && qres_cell_same(qres_line_at(line, 0), names);
+    }
+    return has_names || !qres_cell_has_digit(text);
+}
+
+bool dataset_has_only_extras(const struct qres_dataset *dataset, size_t index,
+                             size_t usual) {
+    struct qres_buffer text = {0};
+    struct qres_file *table = NULL;
+    struct qres_file *file = NULL;
+    bool is_empty =
+        qres_dataset_file(dataset, usual, &table, NULL) == QRES_OK &&
+        qres_dataset_file(dataset, index, &file, NULL) == QRES_OK &&
+        qres_file_info(table)->field_count != 0 &&
+        table->printer.source.kind == SOURCE_CSV &&
+        qres_file_export(file, NULL, QRES_ORIGINAL, collect_short_text, &text,
+                         NULL) == QRES_OK;
+
+    is_empty = is_empty && lacks_readings(table->printer.table.dialect,
+                                          qres_buffer_view(&text));
+    qres_buffer_free(&text);
+    qres_file_close(file);
+    qres_file_close(table);
+    return is_empty;
 }

@@ -396,6 +396,29 @@ static void compare_declared_marks(struct merged_column column,
     }
 }
 
+/* The usual reading of 1.100 is unsafe if a similar file has the other mark. */
+static void compare_usual_marks(struct merged_column column, uint32_t index) {
+    static const char *const names[] = {"decimal points", "decimal commas"};
+    const struct qres_meanings *known = &column.file->printer.meanings.known;
+    const struct qres_marks *marks = &known->marks;
+    struct column_traits *traits = column.traits;
+    bool comma = known->of[index].comma;
+
+    if (marks->commas != marks->points) {
+        traits->shown_with[marks->commas] = marks->separator;
+        if (traits->presumed_with[!marks->commas] == marks->separator) {
+            refuse_column(column, names[marks->commas], "an unclear mark");
+        }
+    } else if (!marks->points &&
+               qres_meaning_counts_doubt(&known->counts[index], marks) ==
+                   QRES_MARK_USUAL) {
+        traits->presumed_with[comma] = marks->separator;
+        if (traits->shown_with[!comma] == marks->separator) {
+            refuse_column(column, "an unclear mark", names[!comma]);
+        }
+    }
+}
+
 static const char *name_values(uint64_t kind, const struct qres_logical *type) {
     return kind == QRES_TEXT                     ? "text"
            : batch_is_time(kind)                 ? "timestamps"
@@ -474,6 +497,10 @@ static void merge_column(struct merged_column column, uint32_t index,
     if (file->hints.column_types != NULL && meaning != NULL &&
         meaning->is_declared && field.kind < QRES_TEXT) {
         compare_declared_marks(column, meaning, counts.count);
+    } else if (meaning != NULL && !meaning->is_declared && has_values &&
+               field.kind < QRES_TEXT && !file->printer.is_json &&
+               file->printer.meanings.known.marks.separator != 0) {
+        compare_usual_marks(column, index);
     }
     pooled[COUNT_WORD] += counts.count[COUNT_WORD];
     pooled[COUNT_NUMBER] += has_values && counts.count[COUNT_NUMBER] == 0

@@ -459,6 +459,11 @@ static int check_table_part(struct qres_dataset *dataset, size_t index,
         (file->field_count == 1 || 2 * shared <= file->field_count)) {
         return QRES_OK;
     }
+    /* Without rows, an export does not show where its header row is. */
+    if (dataset_has_only_extras(dataset, index,
+                                (size_t)(usual - dataset->files.items))) {
+        return QRES_OK;
+    }
     if (!is_misplaced) {
         return dataset_incomplete(
             dataset, file->path, fault,

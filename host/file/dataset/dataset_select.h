@@ -39,6 +39,9 @@ enum dataset_entry dataset_classify(const char *path, size_t root_size);
  */
 bool dataset_holds_rows(const struct qres_input *input,
                         const struct qres_dataset *dataset);
+/* Whether each line of a short text is an extra in the dialect of `usual`. */
+bool dataset_has_only_extras(const struct qres_dataset *dataset, size_t index,
+                             size_t usual);
 
 /*
  * Whether a path is that of a compressed file which a directory would not

@@ -136,6 +136,9 @@ struct column_traits {
     bool has_cell_unit; /* a text table has set `cell_unit` */
     uint8_t cell_unit;  /* written in the cells; 0: none */
     uint8_t marks[2];   /* by which a declared type read 1.100 and 1,100 */
+    /* For '.' and ',': the delimiter of a file that shows or presumes it. */
+    uint8_t shown_with[2];
+    uint8_t presumed_with[2];
     struct qres_meaning_counts cells; /* only numbers and words */
     struct column_needs needs;
     struct column_conflict type;

@@ -207,7 +207,7 @@ static int join_input(struct merge_stage *stage, struct merge_job *merge,
                          "another output file",
                          stage->bypass.has_wrapper
                              ? "JSON object around the array"
-                             : "notes between its rows");
+                             : "notes next to repeated header rows");
     }
     return QRES_OK;
 }

@@ -93,6 +93,8 @@ struct date_spans {
         int64_t low;
         int64_t high;
         uint64_t gap; /* as in struct time_trial */
+        /* While spans are sorted: the file, until it touches another span. */
+        const struct date_spans *lone_file;
     } of[QRES_DATE_ORDER_COUNT];
 };
 
@@ -101,7 +103,7 @@ void date_spans_find(struct date_spans *spans,
                      const struct date_evidence *evidence);
 /*
  * The order of the undecided files; or none. It is `known`, that of the decided
- * ones, unless a file continues those in another order only. Without `known`,
+ * ones, unless files continue others in another order only. Without `known`,
  * it is the one in which most files continue another at the step of the rows.
  */
 uint8_t date_spans_judge(const struct date_spans *files, size_t count,

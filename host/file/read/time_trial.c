@@ -397,7 +397,7 @@ void date_spans_find(struct date_spans *spans,
             (verdict.is_certain || (verdict.orders >> order & 1) != 0)) {
             spans->orders |= (uint8_t)(1u << order);
             spans->of[order] =
-                (struct date_span){trial->low, trial->high, trial->gap};
+                (struct date_span){trial->low, trial->high, trial->gap, NULL};
         }
     }
 }
@@ -421,7 +421,12 @@ static size_t count_continued_spans(struct date_span *spans, size_t count) {
 
     qsort(spans, count, sizeof *spans, compare_spans);
     for (size_t i = 1, latest = 0; i < count; i++) {
-        continued += continues_span(spans[latest], spans[i], 0);
+        bool continues = continues_span(spans[latest], spans[i], 0);
+
+        if (continues || spans[i].low <= spans[latest].high) {
+            spans[latest].lone_file = spans[i].lone_file = NULL;
+        }
+        continued += continues;
         latest = spans[i].high > spans[latest].high ? i : latest;
     }
     return continued;
@@ -477,12 +482,48 @@ static bool fits_among_files(struct date_span span,
     return adjoins;
 }
 
+/*
+ * Whether undecided files that touch no other in the order `known` would fill a
+ * gap, or form a run of three, in `order`.
+ */
+static bool joins_lone_files(const struct date_spans *files, size_t count,
+                             uint8_t known, uint8_t order) {
+    struct date_span *spans = malloc((count + 1) * sizeof *spans);
+    bool joins = spans == NULL;
+    bool has_undecided = false;
+    size_t continued;
+
+    for (size_t i = 0; spans != NULL && i < count; i++) {
+        spans[i] = files[i].of[known];
+        if (!files[i].is_decided && (files[i].orders >> order & 1) != 0) {
+            spans[i].lone_file = &files[i];
+            has_undecided = true;
+        }
+    }
+    if (has_undecided) {
+        continued = count_continued_spans(spans, count);
+        for (size_t i = 0; i < count; i++) {
+            if (spans[i].lone_file != NULL) {
+                spans[i] = spans[i].lone_file->of[order];
+            }
+        }
+        joins = count_continued_spans(spans, count) >= continued + 2;
+    }
+    free(spans);
+    return joins;
+}
+
 uint8_t date_spans_judge(const struct date_spans *files, size_t count,
                          uint8_t known) {
     struct date_span latest = {.high = INT64_MIN};
 
     if (known == QRES_ORDER_NONE) {
         return find_continuous_order(files, count);
+    }
+    for (uint8_t order = 0; order < QRES_DATE_ORDER_COUNT; order++) {
+        if (order != known && joins_lone_files(files, count, known, order)) {
+            return QRES_ORDER_NONE;
+        }
     }
     for (size_t i = 0; i < count; i++) {
         if (files[i].is_decided && files[i].of[known].high > latest.high) {

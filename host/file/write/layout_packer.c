@@ -88,6 +88,7 @@ static int pack_guarded(struct layout_packer *packer) {
     }
     packer->counts->misplaced = packer->guard.misplaced;
     packer->counts->ragged = packer->guard.ragged;
+    packer->counts->malformed = packer->guard.malformed;
     if (result == QRES_E_DATA && packer->guard.misplaced != 0) {
         result = refuse_change(packer);
     }

@@ -177,6 +177,7 @@ struct pack_counts {
     struct bound_names spared;  /* left exact because they were not named */
     uint64_t misplaced; /* rows below a header row that could not be matched */
     uint64_t ragged; /* rows with other cell counts, stored as malformed rows */
+    uint64_t malformed; /* rows that no order of the columns explains */
     /* Two names in different header rows that may be one column; or "". */
     char similar[2][64];
     char time_warning[TIME_DOUBT_SIZE]; /* see time_verdict_warning */

@@ -82,6 +82,22 @@ static enum qres_extra find_footer_word(struct qres_cell label) {
     return QRES_EXTRA_NONE;
 }
 
+bool qres_label_is_footer(struct qres_cell label) {
+    struct qres_cell word;
+
+    while (qres_row_next_cell(&label, QRES_BLANKS, &word)) {
+        bool is_unit = is_byte_in(qres_cell_byte(word, 0), "([");
+
+        word = qres_cell_trim(word, "*=-", "*=-:.");
+        if (!is_unit && word.size != 0 && !is_word_in(total_words, word) &&
+            !is_word_in(footer_words, word) &&
+            !is_word_in(" grand sub standard dev ", word)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* "Logger restarted at 10:00", unlike "ERR 21.5 40". */
 static bool is_prose(struct qres_cell label) {
     struct qres_cell rest = label;

@@ -4,17 +4,12 @@
  * Module: text/codec.
  */
 #include "fault.h"
-#include "number_format.h"
-#include "number_text.h"
 #include "table_layout.h"
 #include "text_codec_private.h"
 
-#include <math.h>
 #include <string.h>
 
-#define SUM_TOLERANCE 1e-9
-#define SCAN_ROWS     256
-#define FOOTER_ROWS   16 /* at the end of a text, which are always examined */
+#define SCAN_ROWS 256
 
 static struct qres_span *spans_of(const struct qres_row_reader *group,
                                   uint32_t columns, uint32_t row) {
@@ -69,96 +64,6 @@ static void mark_malformed(struct qres_layout_guard *guard, uint32_t row) {
     group->open = group->open && row + 1 != group->rows;
 }
 
-/* Empty in a malformed row. */
-static struct qres_cell cell_at(const struct qres_layout_guard *guard,
-                                uint32_t row, uint32_t column) {
-    const struct qres_row_reader *group = guard->group;
-    struct qres_span span =
-        spans_of(group, guard->tracker.columns.dialect->columns, row)[column];
-    struct qres_cell cell = {group->text.data + span.from,
-                             group->odd.data[row] == 0 ? span.size : 0};
-
-    return qres_cell_bare(qres_cell_trim(cell, "", "\r"));
-}
-
-/* 0 if the cell is not a number. */
-static double value_of(struct qres_cell cell) {
-    struct qres_number number;
-
-    return qres_number_scan(&number, cell.text, cell.size,
-                            qres_cell_has(cell, ',') ? ',' : '.')
-               ? qres_real_value(&number, cell)
-               : 0;
-}
-
-/*
- * Whether a number of a row is the rounded sum of several above it. With
- * `is_strict`, all are. Otherwise a total over earlier row groups, whose rows
- * are gone, need only exceed the sum of this one.
- */
-static bool has_sums(const struct qres_layout_guard *guard, uint32_t end,
-                     bool is_strict) {
-    bool is_partial = guard->group_start != 0 && !is_strict;
-    bool has_total = false;
-
-    for (uint32_t i = 0; i < guard->tracker.columns.dialect->columns; i++) {
-        struct qres_cell cell = cell_at(guard, end, i);
-        double total = value_of(cell);
-        double rest = total;
-        double tolerance = 0.5 * pow(10, -qres_cell_count_decimals(cell)) +
-                           SUM_TOLERANCE * fabs(total);
-        uint32_t terms = 0;
-
-        for (uint32_t row = 0; total != 0 && row < end; row++) {
-            double term = value_of(cell_at(guard, row, i));
-
-            rest -= term;
-            terms += term != 0;
-        }
-        if (fabs(rest) < tolerance || (is_partial && rest * total > 0)) {
-            has_total |= terms > (is_strict ? 2 : 1);
-        } else if (is_strict) {
-            return false;
-        }
-    }
-    return has_total;
-}
-
-/* Whether a line that fits the columns ends the text, and sums it up. */
-static bool is_final_total(const struct qres_layout_guard *guard,
-                           uint64_t index, struct qres_cell text) {
-    const struct qres_layout_tracker *tracker = &guard->tracker;
-    const struct qres_row_reader *group = guard->group;
-    uint32_t row = (uint32_t)(index - guard->group_start);
-    struct qres_dialect dialect;
-    struct qres_cell key;
-
-    if (!group->ended || group->used != group->text.size ||
-        index < guard->group_start || row >= group->rows ||
-        row + FOOTER_ROWS < group->rows || tracker->has_only_rows ||
-        tracker->headers != 0 || tracker->key >= tracker->line.row.cells ||
-        tracker->line.row.cells != tracker->columns.dialect->columns) {
-        return false;
-    }
-    dialect = *tracker->columns.dialect;
-    /* Among labels, only a sum of the rows above tells "Total" from a name. */
-    if (tracker->columns.list.items[tracker->key].form != QRES_CELL_TIME) {
-        return !memchr(group->odd.data + row + 1, 0, group->rows - row - 1) &&
-               qres_extra_classify(&dialect, text) == QRES_EXTRA_TOTAL &&
-               has_sums(guard, row, false);
-    }
-    for (uint32_t i = row; i < group->rows; i++) {
-        if (qres_cell_has_digit(cell_at(guard, i, tracker->key))) {
-            return false;
-        }
-    }
-    dialect.leads_with_value = tracker->key == 0;
-    key = qres_split_cell(&tracker->line, tracker->key);
-    return qres_line_is_extra(&dialect, text) &&
-           (key.size == 0 || qres_cell_role_of(key) == QRES_ROLE_WORD) &&
-           has_sums(guard, row, key.size == 0);
-}
-
 static int take_line(void *context, enum qres_tracked_kind kind,
                      struct qres_cell text) {
     struct qres_layout_guard *guard = context;
@@ -170,11 +75,13 @@ static int take_line(void *context, enum qres_tracked_kind kind,
                         kind != QRES_TRACKED_EXTRA &&
                         !qres_layout_tracker_is_in_order(tracker);
 
-    if (kind == QRES_TRACKED_ROW && is_final_total(guard, row, text)) {
+    if (kind == QRES_TRACKED_ROW && qres_layout_is_summary(guard, row, text)) {
         kind = QRES_TRACKED_EXTRA;
     }
     guard->ragged += kind == QRES_TRACKED_ROW && !is_misplaced &&
                      cut->cells != dialect->columns;
+    guard->malformed += kind == QRES_TRACKED_MALFORMED && !is_misplaced &&
+                        !qres_line_is_extra(dialect, text);
     guard->is_truncated = kind == QRES_TRACKED_MALFORMED &&
                           cut->ending == QRES_ENDING_NONE && cut->cells != 0 &&
                           cut->cells < tracker->order.count;
@@ -232,7 +139,7 @@ static uint32_t skip_data(const struct qres_layout_guard *guard, uint32_t row) {
     const uint8_t *odd = group->odd.data;
 
     if (group->ended && group->used == group->text.size) {
-        end -= end < FOOTER_ROWS ? end : FOOTER_ROWS;
+        end -= end < QRES_FOOTER_ROWS ? end : QRES_FOOTER_ROWS;
     }
     if (tracker->held.size != 0 || tracker->names.size != 0 ||
         tracker->key >= columns ||

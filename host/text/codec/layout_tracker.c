@@ -213,6 +213,20 @@ static bool is_cut_off(const struct qres_layout_tracker *tracker) {
              is_cut_timestamp(cell)));
 }
 
+/* Whether a line has all cells, and values only where the rows have them. */
+static bool has_readings(const struct qres_layout_tracker *tracker) {
+    const struct qres_split_line *line = &tracker->line;
+
+    for (uint32_t i = 0; i < line->filled; i++) {
+        unsigned form = form_at(line, i);
+
+        if (qres_form_is_value(form) && form != column_at(tracker, i)->form) {
+            return false;
+        }
+    }
+    return line->row.cells >= order_count(tracker) && count_values(line) != 0;
+}
+
 bool qres_layout_tracker_is_extra(const struct qres_layout_tracker *tracker) {
     struct qres_dialect dialect = *tracker->columns.dialect;
     const struct qres_split_line *line = &tracker->line;
@@ -254,6 +268,11 @@ bool qres_layout_tracker_is_extra(const struct qres_layout_tracker *tracker) {
     }
     if (kind != QRES_EXTRA_TOTAL && kind != QRES_EXTRA_FOOTER) {
         return kind == QRES_EXTRA_RULE;
+    }
+    /* "Total phosphorus" and "End of pipe" label readings. */
+    if (has_readings(tracker) && qres_line_marker_size(label) == 0 &&
+        !qres_label_is_footer(label)) {
+        return false;
     }
     if (qres_form_is_value(column_at(tracker, at)->form) ||
         qres_cell_starts_time_name(qres_dialect_column(&dialect, at))) {

@@ -183,9 +183,10 @@ struct qres_layout_guard {
     bool differs;       /* a header row repeats, or a row has other cells */
     uint64_t misplaced; /* rows whose cells are not in the first order */
     uint64_t first_misplaced; /* its row number, from 1 */
-    uint64_t ragged;   /* rows that lack last cells or end in delimiters */
-    bool is_truncated; /* the last line lacks cells and a line ending */
-    bool is_exposed;   /* readers would split one of them all the same */
+    uint64_t ragged;    /* rows that lack last cells or end in delimiters */
+    uint64_t malformed; /* other rows that do not fit, without extras */
+    bool is_truncated;  /* the last line lacks cells and a line ending */
+    bool is_exposed;    /* readers would split one of them all the same */
 
     /* Unless NULL, receives every line; `line` is not split for a header. */
     int (*visit)(void *context, enum qres_tracked_kind kind,

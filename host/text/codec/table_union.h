@@ -68,7 +68,7 @@ struct qres_union_part {
     bool is_clean;          /* its rows may stay as they are spelled */
     bool is_truncated; /* its last line is unfinished, and becomes a comment */
     bool has_only_rows;
-    bool drops_notes; /* comments, footers or titles below its first row */
+    bool drops_notes; /* other text around a repeated header row */
     bool has_known_names;
     uint8_t start_size;
     uint8_t start[QRES_UNION_START_MAX]; /* of its first row */

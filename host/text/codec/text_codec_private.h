@@ -131,9 +131,19 @@ enum qres_extra {
 /* For a line of the original text that is not a row, with its ending. */
 enum qres_extra qres_extra_classify(const struct qres_dialect *dialect,
                                     struct qres_cell line);
+/* Whether a label such as "Grand total (kWh)" has only words of footers. */
+bool qres_label_is_footer(struct qres_cell label);
 /* Whether a line of the preamble equals `text`, or begins with it. */
 bool qres_preamble_has_line(const struct qres_dialect *dialect,
                             struct qres_cell text, bool is_prefix);
+
+/* ==== Summaries (layout_summary.c) ======================================== */
+
+#define QRES_FOOTER_ROWS 16 /* at the end of a text; always examined */
+
+/* Whether the guard's row `index`, which fits the columns, sums up others. */
+bool qres_layout_is_summary(const struct qres_layout_guard *guard,
+                            uint64_t index, struct qres_cell text);
 
 /* ==== Layout guard (layout_guard.c) ======================================= */
 

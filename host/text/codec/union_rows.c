@@ -160,12 +160,14 @@ static int put_joined_row(struct qres_union_feed *feed,
     return QRES_OK;
 }
 
-/* Readers skip a comment, so a reading that was cut is kept but not used. */
-static int put_unfinished_line(struct qres_union_feed *feed,
-                               struct qres_cell line) {
+/* Readers skip a comment, so a note or a cut reading is kept but not used. */
+static int put_comment_line(struct qres_union_feed *feed,
+                            struct qres_cell line) {
     struct qres_buffer comment = {0};
-    int result = qres_buffer_put(&comment, "# ", 2);
+    int result =
+        qres_buffer_put(&comment, "# ", qres_cell_byte(line, 0) != '#' ? 2 : 0);
 
+    line = qres_cell_trim(line, "", "\r\n");
     if (result == QRES_OK) {
         result = qres_buffer_put(&comment, line.text, line.size);
     }
@@ -254,24 +256,23 @@ static int visit_joined_line(void *context, enum qres_tracked_kind kind,
     uint32_t width = dialect->header ? rows->guard.tracker.columns.names.count
                                      : dialect->columns;
     uint64_t offset = rows->guard.offset;
+    bool is_extra = kind == QRES_TRACKED_EXTRA && width > 1;
     bool is_same = false;
 
     rows->guard.tracker.expects_units = false;
     /* Only earlier rows can show that a short last one is incomplete. */
     part->is_truncated = dialect->header && rows->guard.is_truncated &&
                          (rows->has_full_row || rows->guard.next > 2);
-    part->drops_notes |=
-        (kind == QRES_TRACKED_HEAD || kind == QRES_TRACKED_EXTRA) &&
-        is_new_note(rows);
-    part->is_truncated |= kind == QRES_TRACKED_EXTRA && width > 1 &&
-                          qres_extra_classify(dialect, rows->guard.tracked) ==
-                              QRES_EXTRA_UNFINISHED;
-    if (part->is_truncated && rows->feed != NULL) {
-        return put_unfinished_line(rows->feed, rows->guard.tracked);
+    part->drops_notes |= kind == QRES_TRACKED_HEAD && is_new_note(rows);
+    part->is_truncated |=
+        is_extra && qres_extra_classify(dialect, rows->guard.tracked) ==
+                        QRES_EXTRA_UNFINISHED;
+    if (rows->feed != NULL &&
+        (part->is_truncated || (is_extra && is_new_note(rows)))) {
+        return put_comment_line(rows->feed, rows->guard.tracked);
     }
     if (kind == QRES_TRACKED_HEAD || part->is_truncated ||
-        repeats_kept_head(rows, line) ||
-        (kind == QRES_TRACKED_EXTRA && width > 1)) {
+        repeats_kept_head(rows, line) || is_extra) {
         part->is_clean = false;
         return QRES_OK;
     }

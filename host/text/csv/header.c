@@ -9,6 +9,8 @@
  */
 #include "text_csv_private.h"
 
+#include <stdio.h>
+
 #include "fault.h"
 
 static bool has_all_columns(const struct head_lines *lines, uint32_t index) {
@@ -263,10 +265,37 @@ static size_t line_offset(const struct head_lines *lines, uint32_t index,
                : text.size;
 }
 
+/* ",0,1": an unnamed index and numbered columns, as pandas writes them. */
+static bool has_numbered_columns(const struct head_lines *lines) {
+    bool has_times;
+
+    if (lines->all.count < 2 || lines->columns < 2 ||
+        !has_all_columns(lines, 0) || !has_all_columns(lines, 1) ||
+        head_cell(lines, 0, 0).size != 0 || head_cell(lines, 1, 0).size == 0) {
+        return false;
+    }
+    has_times = qres_cell_role_of(head_cell(lines, 1, 0)) == QRES_ROLE_DATE;
+    for (uint32_t i = 1; i < lines->columns; i++) {
+        struct qres_cell cell = head_cell(lines, 0, i);
+        char position[16];
+
+        (void)snprintf(position, sizeof position, "%u", (unsigned)(i - 1));
+        if (has_times
+                ? cell.size == 0 || !qres_cell_has_only(cell, "0123456789")
+                : !qres_cell_is(cell, position)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static struct qres_header header_in(const struct head_lines *lines,
                                     struct qres_cell text) {
     bool is_there = lines->names != NO_LINE;
 
+    if (!is_there && has_numbered_columns(lines)) {
+        return (struct qres_header){line_offset(lines, 1, text), 0, true};
+    }
     return (struct qres_header){
         line_offset(lines, lines->first_row, text),
         is_there ? line_offset(lines, lines->names, text) + lines->names_from
