@@ -335,6 +335,7 @@ class Archive:
         rows, is_unfinished = self.read()
         outcome = {0: "done", -9: "killed", 3: "failed"}.get(status, "refused")
         if outcome == "refused":  # it may remove the lock file of a killed merge
+            assert self.layout in ("sensors", "exports"), "no files overlap"
             assert tables() == old_tables and tree().items() <= old_tree.items()
         elif outcome == "failed" and not is_unfinished:
             assert tables() == old_tables
@@ -376,7 +377,7 @@ def test_directories_equal_the_model_after_kills_full_disks_and_undo(directory):
                 raise
     print(f"# {dict(outcomes)}")
     assert min(outcomes["done"], 4 * outcomes["killed"], 8 * outcomes["failed"]) > (
-        4 * outcomes["refused"])
+        outcomes.total() / 4)
 
 
 if __name__ == "__main__":
