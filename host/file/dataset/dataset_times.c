@@ -5,6 +5,7 @@
  */
 #include "file_dataset_private.h"
 
+#include <float.h>
 #include <stdlib.h>
 
 #include "arrow_data.h"
@@ -177,11 +178,13 @@ struct repeat_check {
     struct u64_array added; /* the hashes of the new rows */
     uint64_t time;          /* the hash of the first repeated timestamp */
     bool has_several_times;
+    bool has_long_numbers; /* as text, with more digits than a double keeps */
     struct u64_array repeated; /* the hashes of the stored rows among them */
 };
 
-static uint64_t hash_decoded_row(const struct qres_rows *rows, uint64_t row,
+static uint64_t hash_decoded_row(struct repeat_check *check, uint64_t row,
                                  const struct time_key *only) {
+    const struct qres_rows *rows = check->rows;
     uint64_t hash = 1;
 
     for (uint32_t i = 0; i < rows->file->info.field_count; i++) {
@@ -191,6 +194,8 @@ static uint64_t hash_decoded_row(const struct qres_rows *rows, uint64_t row,
         if (only != NULL && !time_key_has(only, i)) {
             continue;
         }
+        check->has_long_numbers |= rows->file->fields[i].kind == QRES_F64 &&
+                                   value.size > DBL_DECIMAL_DIG + 1;
         for (size_t k = 0; k <= value.size; k++) {
             hash = (hash ^ (k < value.size ? value.text[k] : 256U)) *
                    MERGE_HASH_FACTOR;
@@ -212,13 +217,13 @@ static int hash_row_range(struct repeat_check *check,
     RETURN_IF_ERROR(files_rows_decode(rows, &part, &(struct fault){0}));
     RETURN_IF_ERROR(batch_columns_lend(&rows->columns, (size_t)rows->count));
     for (uint64_t row = 0; row < rows->count; row++) {
-        uint64_t hash = hash_decoded_row(rows, row, NULL);
+        uint64_t hash = hash_decoded_row(check, row, NULL);
 
         if (is_new) {
             RETURN_IF_ERROR(ARRAY_PUSH(&check->added, hash));
         } else if (contains_hash(&check->added, hash)) {
             uint64_t time =
-                hash_decoded_row(rows, row, &rows->file->printer.times.key);
+                hash_decoded_row(check, row, &rows->file->printer.times.key);
 
             check->has_several_times |=
                 check->repeated.count != 0 && time != check->time;
@@ -262,9 +267,10 @@ static int find_repeats(struct repeat_check *check,
  * Equal rows at one timestamp may be readings if the new rows have only that
  * timestamp or have equal rows too, unless nothing else is new.
  */
-static bool repeats_rows(const struct qres_file *file, uint64_t first_row,
-                         const struct time_span *added) {
-    static const struct qres_selection all;
+static bool repeats_cells(const struct qres_file *file, uint64_t first_row,
+                          const struct time_span *added, enum qres_as as,
+                          bool *has_long_numbers) {
+    const struct qres_selection all = {.as = as};
     struct group_times_array groups = {0};
     struct repeat_check check = {0};
     struct fault ignored = {0};
@@ -290,7 +296,19 @@ static bool repeats_rows(const struct qres_file *file, uint64_t first_row,
     ARRAY_FREE(&groups);
     ARRAY_FREE(&check.added);
     ARRAY_FREE(&check.repeated);
+    *has_long_numbers = check.has_long_numbers;
     return repeats;
+}
+
+/* Equal values are repeats, unless their texts have further digits. */
+static bool repeats_rows(const struct qres_file *file, uint64_t first_row,
+                         const struct time_span *added) {
+    bool is_long;
+
+    return repeats_cells(file, first_row, added, QRES_AS_IS, &is_long) &&
+           (file->printer.source.kind != SOURCE_CSV ||
+            repeats_cells(file, first_row, added, QRES_AS_TEXT, &is_long) ||
+            !is_long);
 }
 
 bool dataset_scales_to_unix_time(int64_t time_ns) {
