@@ -1,1 +1,0 @@
-import{Jn as e}from"./index-870d5Rdd.js";e();

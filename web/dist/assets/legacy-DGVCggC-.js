@@ -1,0 +1,1 @@
+import{Jn as e}from"./index-KDuD8sLe.js";e();
