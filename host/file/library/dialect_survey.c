@@ -39,7 +39,7 @@ struct column_marks {
 struct witness {
     uint64_t stamp; /* of the file when it was examined; 0: never */
     uint32_t header;
-    bool is_examined[2]; /* for its dates and its numbers */
+    bool is_examined[DIALECT_USUAL_MARK + 1]; /* by question */
     bool has_both_marks;
     struct table_dialect dialect;
     struct date_spans spans;
@@ -86,17 +86,37 @@ static uint64_t stamp_of(const struct platform_status *status) {
 
 /* ---- one file ----------------------------------------------------------- */
 
+/* Between commas, only quoted cells can dispute the decimal point. */
+static bool may_lack_points(const struct file_meanings *meanings) {
+    const struct qres_marks *marks = &meanings->known.marks;
+    bool has_commas = marks->commas || marks->flags;
+
+    for (uint32_t i = 0; i < meanings->count; i++) {
+        has_commas |= meanings->known.counts[i].count[COUNT_COMMA_3] != 0;
+    }
+    return has_commas;
+}
+
 static void examine_marks(struct witness *witness, struct table_groups *groups,
                           const struct qres_prior *prior) {
     struct table_dialect stored =
         table_dialect_at(&groups->in, groups->index.dialect_offset);
     struct column_marks *columns = &witness->columns;
-    struct file_meanings meanings;
+    struct file_meanings meanings = {0};
     const struct qres_marks *marks = &meanings.known.marks;
+    bool by_commas = groups->table.dialect.separator == ',';
     uint8_t mark;
 
-    (void)file_meanings_read_marked(&meanings, &groups->in, prior, 0,
-                                    &(struct fault){0});
+    /* A thorough count decodes the columns, which the shapes may spare. */
+    if (by_commas) {
+        (void)file_meanings_read(&meanings, &groups->in, prior,
+                                 &(struct fault){0});
+    }
+    if (!by_commas || may_lack_points(&meanings)) {
+        file_meanings_close(&meanings);
+        (void)file_meanings_read_marked(&meanings, &groups->in, prior, 0,
+                                        &(struct fault){0});
+    }
     mark = stored.mark != 0 ? stored.mark : qres_marks_shown(marks);
     witness->dialect.mark = mark == 0 && marks->flags ? DIALECT_DISPUTED : mark;
     witness->has_both_marks = mark == 0 && marks->points;
@@ -137,9 +157,10 @@ static void examine_table(struct witness *witness, const struct tally *tally,
     table_groups_close(&groups);
 }
 
-/* Spares the conversion of an unrelated text. */
+/* Spares the conversion of an unrelated text, or of one with usual numbers. */
 static uint32_t find_text_header(const char *path,
-                                 const struct qres_options *options) {
+                                 const struct qres_options *options,
+                                 bool *is_usual) {
     struct fault fault = {0};
     struct qres_file *file = files_begin(path, options, &fault);
     uint32_t header = 0;
@@ -150,7 +171,11 @@ static uint32_t find_text_header(const char *path,
         struct compress_job job = {.pack.in = &file->in};
 
         if (compress_job_open(&job, &choice, &fault) == QRES_OK) {
+            struct qres_cell start = {job.pack.before, job.pack.before_size};
+
             header = table_dialect_header(&job.head.dialect);
+            *is_usual =
+                job.head.dialect.separator == ',' && !qres_cell_has(start, '"');
         }
         compress_job_close(&job);
     }
@@ -167,10 +192,12 @@ static void examine_path(struct witness *witness, const struct tally *tally,
     const struct qres_options options = {
         .hints = is_text ? &scope->hints : NULL, .prior = scope->prior};
     struct fault ignored = {0};
+    bool is_usual = false;
 
     witness->header =
-        is_text ? find_text_header(path, &options) : tally->header;
-    if (witness->header == tally->header) {
+        is_text ? find_text_header(path, &options, &is_usual) : tally->header;
+    if (witness->header == tally->header &&
+        !(is_usual && tally->question == DIALECT_USUAL_MARK)) {
         struct qres_file *file =
             files_open_member(path, &options, &access, &ignored);
 
@@ -180,8 +207,7 @@ static void examine_path(struct witness *witness, const struct tally *tally,
         }
         qres_file_close(file);
     }
-    witness->is_examined[tally->question != DIALECT_DATE_ORDER] =
-        witness->header == tally->header;
+    witness->is_examined[tally->question] = witness->header == tally->header;
 }
 
 /* Brings the witness up to date. Returns whether it has the header row. */
@@ -202,9 +228,8 @@ static bool call_witness(struct witness *witness, const struct tally *tally,
     if (is_new) {
         *witness = (struct witness){.stamp = stamp_of(&status)};
     }
-    if (is_new ||
-        (witness->header == tally->header &&
-         !witness->is_examined[tally->question != DIALECT_DATE_ORDER])) {
+    if (is_new || (witness->header == tally->header &&
+                   !witness->is_examined[tally->question])) {
         examine_path(witness, tally, scope, path);
     }
     return witness->header == tally->header;
@@ -308,9 +333,8 @@ static void count_survey(struct tally *tally, struct survey *survey,
     for (size_t i = 0; i < survey->paths.count; i += step) {
         const char *path = survey->paths.items[i];
         struct witness *witness = &survey->witnesses[i];
-        bool is_known =
-            is_current && witness->header == tally->header &&
-            witness->is_examined[tally->question != DIALECT_DATE_ORDER];
+        bool is_known = is_current && witness->header == tally->header &&
+                        witness->is_examined[tally->question];
 
         if (!path_has_extension(path, ".qres") &&
             (scope->input != NULL ||
