@@ -25,7 +25,7 @@ static int add(struct group_index *index, const struct group_place *place,
 /* Walks from index->end to `until`, or as far as chunks are whole. */
 static int walk_heads(struct group_index *index, const struct input *in,
                       uint64_t until, struct fault *fault) {
-    struct chunk_head head;
+    struct chunk_head head = {0};
 
     while (index->end < until &&
            chunk_head_read(in, index->end, &head, fault)) {
