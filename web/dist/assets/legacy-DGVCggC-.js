@@ -1,1 +1,0 @@
-import{Jn as e}from"./index-KDuD8sLe.js";e();
