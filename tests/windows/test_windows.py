@@ -49,13 +49,16 @@ POSIX_COMMANDS = [
 TABLE = (
     "time,Größe,ток\r\n2024-01-01T00:00:00,1.5,7\r\n2024-01-01T00:01:00,2.5,8\r\n"
 ).encode()
+IN_BERLIN = RELEASED / "0.4/stored/python/pandas-3.qres"
+NO_ZONES = {"TZDIR": "missing"}  # Wine would let the program read those of Linux
 SHARE_NOTHING, SHARE_READ, SHARE_READ_WRITE = 0, 1, 3
 
 
-def run(here, *command, status=0, data=b""):
+def run(here, *command, status=0, data=b"", **variables):
     done = subprocess.run(
         [str(word) for word in command],
         cwd=here,
+        env=os.environ | variables,
         input=data,
         capture_output=True,
         timeout=HANG_LIMIT_S,
@@ -351,15 +354,24 @@ def numbers_and_times_exceed_32_bits(here):
 
 
 def time_zones_need_no_database(here):
-    # Wine would let the program read the database of Linux.
-    assert b"zoneinfo" not in (WINDOWS / "qres.exe").read_bytes()
     table = b"time,v\n2024-10-27T02:30:00+02:00,1\n2024-10-27T02:30:00+01:00,2\n"
-    qres(here, "compress", "-", "-o", "t.qres", data=table)
-    later = qres(here, "cat", "t.qres", "--from", "2024-10-27T01:00:00Z").stdout
-    assert later == b"time,v\n2024-10-27T02:30:00+01:00,2\n"
-    shutil.copy(RELEASED / "0.4/stored/python/pandas-3.qres", here / "named.qres")
-    assert b"Europe/" in same_output(here, "info", "--json", "named.qres")
-    assert same_output(here, "cat", "named.qres", "--jsonl")
+    qres(here, "compress", "-", "-o", "t.qres", data=table, **NO_ZONES)
+    later = qres(here, "cat", "t.qres", "--from", "2024-10-27T01:00:00Z", **NO_ZONES)
+    assert later.stdout == b"time,v\n2024-10-27T02:30:00+01:00,2\n"
+    shutil.copy(IN_BERLIN, here / "named.qres")
+    assert b"Europe/" in same_output(here, "info", "--json", "named.qres", **NO_ZONES)
+    assert same_output(here, "cat", "named.qres", "--jsonl", **NO_ZONES)
+
+
+def local_bounds_in_a_named_zone_need_the_database(here):
+    shutil.copy(IN_BERLIN, here / "named.qres")
+    words = "cat", "named.qres", "--jsonl", "--from"
+    refusal = qres(here, *words, "2026-03-27T02:00", status=2, **NO_ZONES)
+    assert b"TZDIR" in refusal.stderr and not refusal.stdout
+    rows = qres(here, *words, "2026-03-27T02:00+01:00", **NO_ZONES).stdout
+    assert rows.startswith(b'{"when": "2026-03-27T01:00:00Z"')
+    zones = r"Z:\usr\share\zoneinfo"
+    assert qres(here, *words, "2026-03-27T02:00", TZDIR=zones).stdout == rows
 
 
 # ---- names, streams and other programs -----------------------------------------------
@@ -605,6 +617,7 @@ QUICK = [
     a_directory_is_corrected_and_restored,
     numbers_and_times_exceed_32_bits,
     time_zones_need_no_database,
+    local_bounds_in_a_named_zone_need_the_database,
     unicode_names,
     unicode_in_a_console,
     drives_and_backslashes,
