@@ -255,7 +255,7 @@ static void renounce(struct qres_stream_sender *sender,
 int qres_stream_sender_hear(struct qres_stream_sender *sender,
                             const uint8_t *bytes, size_t size) {
     struct qres_frame frame;
-    struct wish wish;
+    struct wish wish = {0};
     uint32_t at;
     int error = qres_frame_unpack(&frame, bytes, size, 0);
 
