@@ -7,7 +7,7 @@
 #
 # In another project, by add_subdirectory or FetchContent, there are the
 # libraries alone, as qres::qres and qres::shared, unless more is asked for.
-cmake_minimum_required(VERSION 3.20)
+cmake_minimum_required(VERSION 3.20...4.4)
 project(qres VERSION 0.8.0 LANGUAGES C
         DESCRIPTION "Deterministic telemetry compression")
 

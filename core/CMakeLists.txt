@@ -3,7 +3,7 @@
 # Stands alone: add_subdirectory(core) works in any project that has core/
 # beside include/, and then gives the targets `libqres` (static) and, where
 # the system has shared libraries, `libqres_shared`.
-cmake_minimum_required(VERSION 3.20)
+cmake_minimum_required(VERSION 3.20...4.4)
 project(qres_core LANGUAGES C)
 include(GNUInstallDirs)
 

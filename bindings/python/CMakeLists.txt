@@ -1,5 +1,5 @@
 # CMakeLists.txt: the binaries of the wheel; scikit-build-core runs this file.
-cmake_minimum_required(VERSION 3.20)
+cmake_minimum_required(VERSION 3.20...4.4)
 project(qres_wheel LANGUAGES C)
 
 set(QRES_REUSE_BUILD "" CACHE PATH
