@@ -1,0 +1,1 @@
+import{Yn as e}from"./index-B6L1l-CB.js";e();
