@@ -39,6 +39,10 @@ if(EXISTS /etc/debian_version AND EXISTS /usr/bin/python3)
   set(Python3_EXECUTABLE /usr/bin/python3 CACHE FILEPATH "Python of the tests")
 endif()
 find_package(Python3 COMPONENTS Interpreter)
+# The wheel and the clients from PyPI run in the newest interpreter, which is
+# Python_EXECUTABLE.
+set(Python_FIND_STRATEGY VERSION)
+find_package(Python COMPONENTS Interpreter)
 set(test_programs ${PROJECT_BINARY_DIR}/test-programs)
 set(scratch ${PROJECT_BINARY_DIR}/scratch)
 file(MAKE_DIRECTORY ${scratch} ${test_programs})

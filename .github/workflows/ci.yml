@@ -113,7 +113,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v6
         with:
-          python-version: '3.11'
+          python-version: '3.15'
       - uses: actions/download-artifact@v8
         with:
           name: release

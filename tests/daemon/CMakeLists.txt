@@ -138,7 +138,7 @@ recorder_test(influxql_reference GROUP peers)
 if(NOT QRES_SANITIZE) # daemon.influx covers the same routes
   qres_test(daemon.influx_clients GROUP peers
     COMMAND ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh
-            ${Python3_EXECUTABLE} ${PROJECT_BINARY_DIR}/influx-clients
+            ${Python_EXECUTABLE} ${PROJECT_BINARY_DIR}/influx-clients
             tests/daemon/influx_clients.txt
             tests/daemon/test_influx_clients.py ${PROJECT_BINARY_DIR})
 endif()
@@ -204,7 +204,7 @@ endforeach()
 long_recorder_test(training.pytorch training test_pytorch.py)
 qres_test(long.training.jax LABELS long:training
   COMMAND ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh
-          ${Python3_EXECUTABLE} ${PROJECT_BINARY_DIR}/jax
+          ${Python_EXECUTABLE} ${PROJECT_BINARY_DIR}/jax
           tests/daemon/jax_packages.txt
           tests/daemon/test_jax.py ${PROJECT_BINARY_DIR})
 recorder_tests(extended python_steps)
@@ -216,17 +216,17 @@ recorder_tests(extended example_script flower_training swarm_run swarm_steps
 if(NOT QRES_SANITIZE) # daemon.flower_training covers the same code
   qres_test(daemon.flower_training.flwr GROUP peers
     COMMAND ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh
-            ${Python3_EXECUTABLE} ${PROJECT_BINARY_DIR}/flower
+            ${Python_EXECUTABLE} ${PROJECT_BINARY_DIR}/flower
             tests/daemon/flower_packages.txt
             tests/daemon/test_flower_training.py ${PROJECT_BINARY_DIR})
   qres_test(daemon.flower_training.app GROUP peers
     COMMAND ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh
-            ${Python3_EXECUTABLE} ${PROJECT_BINARY_DIR}/flower
+            ${Python_EXECUTABLE} ${PROJECT_BINARY_DIR}/flower
             tests/daemon/flower_packages.txt
             tests/daemon/test_flower_app.py ${PROJECT_BINARY_DIR})
   qres_test(long.training.flower_masks LABELS long:training
     COMMAND ${PROJECT_SOURCE_DIR}/tests/support/in_venv.sh
-            ${Python3_EXECUTABLE} ${PROJECT_BINARY_DIR}/flower
+            ${Python_EXECUTABLE} ${PROJECT_BINARY_DIR}/flower
             tests/daemon/flower_packages.txt
             tests/daemon/test_flower_app.py ${PROJECT_BINARY_DIR}
             masked_app_samples_whole_groups

@@ -12,7 +12,7 @@ qres_test(previous.cli GROUP previous NEEDS qres_faulty qres_demo
 qres_test(previous.manual GROUP previous COMMAND ${run} manual)
 qres_test(previous.python GROUP previous COMMAND ${run} python)
 set_tests_properties(previous.manual previous.python
-  PROPERTIES FIXTURES_REQUIRED wheel)
+  PROPERTIES FIXTURES_REQUIRED system_wheel)
 qres_test(previous.swarm_upgrade GROUP previous COMMAND ${Python3_EXECUTABLE}
   ${CMAKE_CURRENT_SOURCE_DIR}/test_rolling_upgrade.py ${PROJECT_BINARY_DIR})
 

@@ -211,7 +211,7 @@ def main():
     build = options.build.resolve()
     with tap.temporary_directory() as tree:
         extract(options.release, tree)
-        venv = (options.venv or build / "python").resolve()
+        venv = (options.venv or build / "system-python").resolve()
         release = Release(tree, build, venv, listed)
         parts = [options.part] if options.part else ["cli", "python", "manual"]
         try:

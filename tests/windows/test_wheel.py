@@ -47,7 +47,7 @@ def install_python():
                           (TESTS / "requirements.txt").read_text())
     packages += ["colorama", "tzdata"]  # pip evaluates markers for this machine
     stamp = HOME / "installed.txt"
-    if stamp.exists() and set(packages) <= set(stamp.read_text().split()):
+    if stamp.exists() and set(packages) <= set(stamp.read_text().splitlines()):
         return
     if shutil.which("micromamba") is None:
         print("micromamba not found; it is required to install Python for Windows")

@@ -27,7 +27,7 @@ from .flower_rounds import (
     find_loss,
 )
 
-TESTED_VERSIONS = "1.29", "1.42"
+TESTED_VERSIONS = "1.29", "1.42", "1.47"
 RUN_ID = 1
 SERVER_NODE_ID = 1  # as in Flower
 FIRST_NODE_ID = 1001  # of member 0

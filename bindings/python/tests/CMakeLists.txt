@@ -18,8 +18,16 @@ if(TARGET qres_two_names)
 endif()
 qres_test(python.wheel GROUP python NEEDS ${two_names}
   COMMAND ${tests}/install_wheel.sh
-  ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR} ${venv})
+  ${Python_EXECUTABLE} ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR} ${venv})
 set_tests_properties(python.wheel PROPERTIES FIXTURES_SETUP wheel)
+
+# Older versions of DuckDB have no builds for the newest Python. The previous
+# release's tests run here too, and so cover the system's interpreter.
+set(system_venv ${PROJECT_BINARY_DIR}/system-python)
+qres_test(python.system_wheel GROUP duckdb NEEDS ${two_names}
+  COMMAND ${tests}/install_wheel.sh
+  ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR} ${system_venv})
+set_tests_properties(python.system_wheel PROPERTIES FIXTURES_SETUP system_wheel)
 
 # python_test(name script [arg...]): runs a script with the installed wheel.
 function(python_test name)
@@ -59,8 +67,9 @@ endforeach()
 # 2.0.0 has another V2 interface than 2.0.1, as the next release will.
 foreach(version 1.4.5 1.5.6 2.0.0)
   qres_test(python.duckdb_${version} GROUP duckdb COMMAND ${tests}/with_duckdb.sh
-    ${venv} ${version} ${PROJECT_SOURCE_DIR} $<TARGET_FILE:qres>)
-  set_tests_properties(python.duckdb_${version} PROPERTIES FIXTURES_REQUIRED wheel)
+    ${system_venv} ${version} ${PROJECT_SOURCE_DIR} $<TARGET_FILE:qres>)
+  set_tests_properties(python.duckdb_${version}
+    PROPERTIES FIXTURES_REQUIRED system_wheel)
 endforeach()
 
 # long_python_test(name [VARIABLE=value...] program [argument...])
@@ -89,7 +98,9 @@ foreach(name duckdb datasets random_datasets)
 endforeach()
 foreach(version 1.4.0 1.5.0 1.5.6 2.0.0)
   long_python_test(duckdb_${version} QRES_MUTATIONS=3000 QRES_SEEDS=3
-    ${tests}/with_duckdb.sh ${venv} ${version} ${product})
+    ${tests}/with_duckdb.sh ${system_venv} ${version} ${product})
+  set_tests_properties(long.python.duckdb_${version}
+    PROPERTIES FIXTURES_REQUIRED system_wheel)
 endforeach()
 qres_test(long.duckdb_api LABELS long:python
   COMMAND ${Python3_EXECUTABLE}

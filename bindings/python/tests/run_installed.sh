@@ -8,7 +8,7 @@ venv=$1
 shift
 
 if [ ! -e "$venv/installed" ]; then
-    echo "the wheel is not installed in $venv; run the test python.wheel"
+    echo "the wheel is not installed in $venv; run it through ./check"
     exit 77
 fi
 # Only imported modules are compiled, once, and no bytecode goes into the tree.
