@@ -71,7 +71,8 @@ class Database:
             for suffix in ("-wal", ""):
                 shutil.copyfile(f"{file}{suffix}", f"{copy}{suffix}")
             file, mode = copy, "mode=ro"
-        self._connection = sqlite3.connect(f"{file.as_uri()}?{mode}", 60, uri=True)
+        self._connection = sqlite3.connect(f"{file.as_uri()}?{mode}", timeout=60,
+                                           uri=True)
         stack.callback(self._connection.close)
         self._connection.text_factory = lambda text: text.decode(errors="replace")
         self._check_schema()
