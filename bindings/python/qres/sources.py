@@ -107,9 +107,16 @@ class UrlSource(Source):
             self.whole = self.system.cat_file(self.path)
         return int(size or len(self.whole or b""))
 
+    def ask_range(self, start: int, end: int) -> dict[str, Any]:
+        """Given `start`, fsspec discards the reply of a server that ignores ranges."""
+        if "http" not in self.system.protocol:
+            return {"start": start, "end": end}
+        headers = self.system.kwargs.get("headers") or {}
+        return {"headers": {**headers, "Range": f"bytes={start}-{end - 1}"}}
+
     def fetch(self, start: int, end: int) -> bytes:
         if self.whole is None:
-            data: bytes = self.system.cat_file(self.path, start=start, end=end)
+            data: bytes = self.system.cat_file(self.path, **self.ask_range(start, end))
             if len(data) != self.size or end - start == self.size:
                 return data
             self.whole = data  # the server ignores ranges

@@ -43,7 +43,7 @@ def stored(directory):
 
 
 @contextlib.contextmanager
-def served(data, has_ranges):
+def served(data, has_ranges, token=None):
     """Yields the server's URL and a list with the size of each body that it sent."""
     sent = []
 
@@ -53,6 +53,8 @@ def served(data, has_ranges):
             first, last = map(int, wanted[6:].split("-")) if wanted else (0, len(data))
             if not self.path.startswith("/a.qres"):
                 return self.send_error(404)
+            if self.headers["Authorization"] != token:
+                return self.send_error(401)
             self.send_response(206 if wanted else 200)
             self.send_header("Content-Length", len(body := data[first:last + 1]))
             self.end_headers()
@@ -130,6 +132,13 @@ def test_http_ranges(directory):
             assert len(sent) <= 3 and sum(sent) <= len(data) / (12 if has_ranges else 1)
             with raises(qres.MissingFileError, r"/b\.qres: not found"):
                 qres.open(f"{url}/b.qres?signature=secret")
+
+
+def test_http_headers_accompany_each_range(directory):
+    options = {"headers": {"Authorization": "Bearer a"}}
+    with served(stored(directory).read_bytes(), True, "Bearer a") as (url, _):
+        table = qres.open(f"{url}/a.qres", storage_options=options)
+        assert table.to_polars().equals(FRAME)
 
 
 def test_many_files_are_streamed(directory):
