@@ -105,6 +105,12 @@ def fedavg_runs_twice_and_survives_failing_clients(trial: Trial) -> None:
     assert set(re.findall(r"(\[\d\]).*ROUND", trial.errors)) == {"[0]"}
 
 
+def strategy_stops_early(trial: Trial) -> None:
+    create(trial, "rounds=5 more-rounds=5 stopping-round=2")
+    trial.run([])
+    check_rounds(read_results(trial), follow_fedavg(trial, [[0, 1, 2]] * 4, 0.1))
+
+
 def sampled_fedprox_continues_after_a_kill(trial: Trial) -> None:
     done = create(trial, "strategy='Proximal' fraction=0.5 rounds=12 "
                          "gates='0 4 go,1 4 go'")
@@ -400,7 +406,7 @@ def secure_aggregation_of_flower_is_refused(trial: Trial) -> None:
 
 
 CASES = (fedavg_runs_twice_and_survives_failing_clients,
-         sampled_fedprox_continues_after_a_kill,
+         strategy_stops_early, sampled_fedprox_continues_after_a_kill,
          fleet_takes_a_late_member_and_leaves_out_a_slow_one,
          later_runs_report_changes_and_unused_rounds,
          client_that_keeps_failing_is_reported, member_is_compared_with_the_creation,

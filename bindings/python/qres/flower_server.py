@@ -71,12 +71,24 @@ def parse_settings(option: str, texts: Sequence[str]) -> dict[str, Any]:
     return settings
 
 
+def route_rounds_through_grid() -> None:
+    """Flower 1.47 polls for a reply from each node, but a swarm gives only one."""
+
+    def send_and_receive(grid: Any, messages: Any, timeout: float) -> list[Any]:
+        return list(grid.send_and_receive(messages, timeout=timeout))
+
+    for name in "strategy", "strategy_utils":
+        module = importlib.import_module(f"flwr.serverapp.strategy.{name}")
+        vars(module)["send_and_receive"] = send_and_receive
+
+
 class FlowerApp:
     """The components and the run configuration of an app's pyproject.toml."""
 
     def __init__(self, directory: str, run_config: Sequence[str],
                  defaults: Mapping[str, Any]) -> None:
         prepare_flower()
+        route_rounds_through_grid()
         path = Path(directory)
         self.overrides = {**defaults, **parse_settings("run-config", run_config)}
         self.config = read_run_config(path, self.overrides)

@@ -70,15 +70,18 @@ def main(grid, context):
                           "counts": Array(np.arange(2))})
     report = {"train": [], "evaluate": [], "central": []}
     for rounds in filter(None, (config["rounds"], config["more-rounds"])):
+        options = {}
+        if last := config["stopping-round"]:
+            options["should_stop"] = lambda number, _, last=last: number == last
         result = chosen.start(
             grid, arrays, num_rounds=rounds,
             train_config=ConfigRecord({"rate": config["rate"]}),
             evaluate_fn=lambda _, given: MetricRecord(
-                {"w": given["w"].numpy().tolist()}))
+                {"w": given["w"].numpy().tolist()}), **options)
         arrays = result.arrays
         for key, found in (("train", result.train_metrics_clientapp),
                            ("evaluate", result.evaluate_metrics_clientapp),
                            ("central", result.evaluate_metrics_serverapp)):
-            report[key] += [dict(found.get(i + 1, {})) for i in range(rounds)]
+            report[key] += [dict(found.get(i + 1, {})) for i in range(last or rounds)]
     report["arrays"] = {name: each.numpy().tolist() for name, each in arrays.items()}
     Path("result.json").write_text(json.dumps(report))
