@@ -17,7 +17,7 @@ import qres
 def make_fleet(folder: Path, count: int) -> None:
     """A day of each sensor, a reading every ten minutes."""
     draw = np.random.default_rng(1)
-    time = np.datetime64("2025-06-01", "s") + np.arange(144) * 600
+    time = np.datetime64("2025-06-01", "s") + np.arange(144) * np.timedelta64(10, "m")
     for number in range(count):
         temp = 15 + 8 * np.sin(np.arange(144) / 23) + draw.normal(0, .1, 144)
         qres.write(folder / f"sensor{number:04}.qres",

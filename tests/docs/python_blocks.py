@@ -41,9 +41,10 @@ def supply_fleet_file(_):
 def supply_private_recording(names):
     """The reader's own data, and a swarm of one."""
     public, features, new_features = np.random.default_rng(1).normal(size=(3, 90, 10))
-    start = np.datetime64("2026-01-01T00:00:00") + 10 * np.arange(90)
+    second = np.timedelta64(1, "s")
+    start = np.datetime64("2026-01-01T00:00:00") + 10 * second * np.arange(90)
     names.update(np=np, qres=qres, public=public, features=features,
-                 new_features=new_features, start=start, end=start + 9,
+                 new_features=new_features, start=start, end=start + 9 * second,
                  labels=["sitting", "standing", "walking"] * 30)
     with mock.patch("qres.Swarm") as swarm:
         swarm().average = lambda sums: sums

@@ -34,7 +34,7 @@ def noticed(words):
     """Expects a Notice with these words, and no other warning."""
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
-        yield
+        yield caught
     assert caught, f"no warning about {words}"
     for one in caught:
         assert one.category is qres.Notice and words in str(one.message), one.message

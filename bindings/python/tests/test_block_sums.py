@@ -10,14 +10,14 @@ from unittest import TestCase, mock
 import numpy as np
 import pandas as pd
 import qres
-from frame_checks import run_module
+from frame_checks import noticed, run_module
 from qres.block_sums import announce_release
 
 HOURS = np.array([0, 5, 23, 24, 50])  # the third window crosses midnight
 LABELS = [0, 1, 1, 0, 0]
 FEATURES = np.array([[3.0, 0], [0, 4], [9, 9], [0, 2], [-7, 0]])
 EXPECTED = [[-0.4, 1], [0, 0.8], [0, 0]]
-STAMPS = np.datetime64("1969-12-31T00") + HOURS
+STAMPS = np.datetime64("1969-12-31T00") + HOURS.astype("m8[h]")
 INDEX = pd.DatetimeIndex(STAMPS.astype("M8[ns]"))
 HOUR, DAY = np.timedelta64(1, "h"), np.timedelta64(1, "D")
 
@@ -113,8 +113,9 @@ def test_text_in_a_csv_column_does_not_affect_other_blocks(_):
                                            read.end, block, classes=classes)
                 assert np.allclose(sums.matrix, [[0.6, 1], [0, 0.8], [0, 0]])
     for name, values in ("features", [["ERR"] * 2] * 5), ("start", ["ERR"] * 5):
-        with TestCase().assertWarnsRegex(qres.Notice, "dropped 5 of 5"):
+        with noticed("of 5 windows") as caught:
             assert call(**{name: values}).matrix.tolist() == [[0, 0]] * 3
+        assert "dropped 5 of 5" in str(caught[0].message)
     for changes in ({"features": [["1,5", 2]] * 5},
                     {"start": ["31.12.1969"] * 5, "end": INDEX, "block": DAY}):
         with TestCase().assertRaisesRegex(qres.UsageError, "'1,5'|'31.12.1969'"):

@@ -172,7 +172,8 @@ def test_kinds_stay(folder):
     """Cells that would make texts of a column are refused, others not."""
     path, time = folder / "a.qres", np.array(["2025-01-01"], "M8[s]")
     for first, refused, taken in (([1.5], (["x"], time), ([2], [None])),
-                                  (time, (["x"], [1]), (time + 1, [None])),
+                                  (time, (["x"], [1]),
+                                   (time + np.timedelta64(1, "s"), [None])),
                                   (["x"], ([1], time), (["y"], [None]))):
         qres.write(path, {"a": first})
         for cells in refused:
