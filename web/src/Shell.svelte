@@ -42,7 +42,7 @@
       <a href={address.linkTo(one.address)} aria-current={one === page && (named || home) ? "page" : undefined}>
         {one.name}
         {#if one.address === "health" && alerts.length > 0}
-          <b class="count" class:handled={alerts.every(isHandled)} title={alertCount(alerts)}>{alerts.length}</b>
+          <b class={["count", { handled: alerts.every(isHandled) }]} title={alertCount(alerts)}>{alerts.length}</b>
         {/if}
         <span>{one.line}</span>
       </a>
@@ -78,7 +78,7 @@
   <ul>{@render links("site")}</ul>
   <p id="views">Swarm views</p>
   <button class="quiet" aria-expanded={showsViews} onclick={() => (showsViews = !showsViews)}>Swarm views</button>
-  <ul aria-labelledby="views" class:folded={!showsViews}>{@render links("swarm")}</ul>
+  <ul aria-labelledby="views" class={{ folded: !showsViews }}>{@render links("swarm")}</ul>
 </nav>
 <main id="page" tabindex="-1">
   {#if named || home}

@@ -52,7 +52,7 @@
 <code>{known}</code>
 {#if claim.repeats}
   {#if said}
-    <p class:differs role="status">{said}</p>
+    <p class={{ differs }} role="status">{said}</p>
   {:else}
     <button class="quiet" onclick={() => void start()}>
       Run again<span class="unseen">: {claim.claim}</span>

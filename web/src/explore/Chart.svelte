@@ -186,7 +186,7 @@
     {onkeydown}
   >
     {#if plot && cursor !== undefined}
-      {@const [left, top, across, down] = selection(plot, cursor)}
+      {const [left, top, across, down] = $derived(selection(plot, cursor))}
       <i style:left="{left}px" style:top="{top}px" style:width="{across}px" style:height="{down}px"></i>
     {/if}
   </div>

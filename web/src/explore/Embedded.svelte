@@ -15,7 +15,7 @@
   const isShort = $derived(!loader.data?.sheets && loader.data?.traces.every(({ states }) => states));
 </script>
 
-<div class="embedded" class:short={isShort} aria-busy={loader.isBusy || width === 0} bind:offsetWidth={width}>
+<div class={["embedded", { short: isShort }]} aria-busy={loader.isBusy || width === 0} bind:offsetWidth={width}>
   {#each [...view.problems, loader.error].filter(Boolean) as error, i (i)}<p role="alert">{error}</p>{/each}
   {#if view.query === undefined && view.series.length === 0}
     <p>This view names no field. Open it in Explore and pin a chart.</p>

@@ -26,7 +26,7 @@
   {#each legend as { entry, title, hasLine }, i (entry)}
     <button
       aria-pressed={only.includes(entry)}
-      class:hidden={only.length > 0 && !only.includes(entry)}
+      class={{ hidden: only.length > 0 && !only.includes(entry) }}
       title="{entry}: click to isolate, Shift-click to show or hide"
       onclick={(event) => choose(entry, event)}
       onpointerenter={({ pointerType }) => pointerType === "mouse" && (focus = entry)}

@@ -82,7 +82,7 @@
     <div role="group" aria-label={heading}>
       <h2>{heading}</h2>
       {#each own as series (idOf(series))}
-        {@const index = ids.indexOf(idOf(series))}
+        {const index = $derived(ids.indexOf(idOf(series)))}
         <label title="{series.stream}:{labelOf(series)}">
           <input
             type="checkbox"

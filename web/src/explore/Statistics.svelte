@@ -77,7 +77,7 @@
   </thead>
   <tbody>
     {#each lines as trace (idOf(trace.series))}
-      {@const own = selected(trace)}
+      {const own = $derived(selected(trace))}
       <tr>
         <th scope="row" title="{trace.series.stream}:{labelOf(trace.series)}">
           <i style:background={trace.states ? undefined : colourOf(trace.index)}></i>
@@ -101,10 +101,10 @@
           {/if}
         </th>
         {#if trace.states}
-          {@const colours = stateColours(trace.states)}
+          {const colours = $derived(stateColours(trace.states))}
           <td colspan="3">
             {#each totalsOf(trace).slice(0, STATES_MAX) as { state, held } (state)}
-              {@const share = held / sum(trace.buckets, weightOf) || 0}
+              {const share = $derived(held / sum(trace.buckets, weightOf) || 0)}
               <!-- These keep their space too. -->
               <p style:visibility={own.some((bucket) => bucket[3] === state) ? undefined : "hidden"}>
                 <i style:background={colours[state]!.fill}></i>

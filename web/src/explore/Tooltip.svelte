@@ -83,7 +83,7 @@
 </script>
 
 {#snippet row(line: Line, note: string, value: string, isTarget = false, colour = colourOf(line.index))}
-  <p class="row" class:target={isTarget}>
+  <p class={["row", { target: isTarget }]}>
     <i style:background={colour}></i><span>{line.title}</span> <small>{note}</small> <b>{value}</b>
   </p>
 {/snippet}
@@ -106,18 +106,18 @@
 >
   <small>{heading}</small>
   {#each rows.slice(0, ROWS_MAX).sort(byPosition) as { line, bucket }, i (i)}
-    {@const [start, min, max, mean] = bucket}
+    {const [start, min, max, mean] = $derived(bucket)}
     {#if line.states}
-      {@const { fill } = stateColours(line.states)[mean]!}
+      {const { fill } = $derived(stateColours(line.states)[mean]!)}
       {@render row(line, lengthLabel(axis, weightOf(bucket)), line.states[mean]!.name, line === target?.line, fill)}
     {:else if line.per}
-      {@const remark = line.remarks!.get(start)?.text}
+      {const remark = $derived(line.remarks!.get(start)?.text)}
       {@render row(line, line === target?.line ? "" : (remark?.match(/Incomplete|Estimated/)?.[0] ?? ""), roundedLabel(mean, line.unit), line === target?.line)}
       {#if remark && line === target?.line}<p><small>{remark}</small></p>{/if}
     {:else}
-      {@const spread = min < max ? `${roundedLabel(min)} to ${roundedLabel(max)}` : ""}
-      {@const note = line.isHeld || start === moment ? spread : `at ${axis.toInput(start)}`}
-      {@const value = min < max ? roundedLabel(mean, line.unit) : valueLabel(Number(min.toPrecision(12)), line.unit)}
+      {const spread = $derived(min < max ? `${roundedLabel(min)} to ${roundedLabel(max)}` : "")}
+      {const note = $derived(line.isHeld || start === moment ? spread : `at ${axis.toInput(start)}`)}
+      {const value = $derived(min < max ? roundedLabel(mean, line.unit) : valueLabel(Number(min.toPrecision(12)), line.unit))}
       {@render row(line, note, value, line === target?.line)}
     {/if}
   {:else}
@@ -125,7 +125,7 @@
   {/each}
   {#each isOnStrip ? [] : target ? [target.line] : lines.slice(0, ROWS_MAX) as line, i (i)}
     {#each Object.entries({ estimate: line.estimates, forecast: line.forecast }) as [name, own] (name)}
-      {@const point = nearest(own?.points ?? [], time, HOUR / 2)}
+      {const point = $derived(nearest(own?.points ?? [], time, HOUR / 2))}
       {#if point}{@render row(line, name, roundedLabel(point[1], line.unit))}{/if}
     {/each}
   {/each}

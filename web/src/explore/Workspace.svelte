@@ -119,10 +119,10 @@
 
 {#snippet pin(panel: Panel)}
   {#if !isFile && !data?.sheets}
-    {@const scales = new Map([[panel.family, scaleIn(view, panel)]])}
-    {@const series = panel.lines.map((line) => line.series)}
+    {const scales = $derived(new Map([[panel.family, scaleIn(view, panel)]]))}
+    {const series = $derived(panel.lines.map((line) => line.series))}
     <PerControl lines={panel.lines} {view} {onchange} />
-    {@const device = series.every(({ stream, key }) => stream === series[0]!.stream && key === series[0]!.key) ? series[0] : undefined}
+    {const device = $derived(series.every(({ stream, key }) => stream === series[0]!.stream && key === series[0]!.key) ? series[0] : undefined)}
     <SetupButton {series} {device} title={panel.title} />
     <PinButton view={{ ...view, series, scales, only: [] }} title={panel.title} />
   {/if}
@@ -137,7 +137,7 @@
     {@render children()}
   </section>
   <section class="charts" aria-label="Charts" bind:offsetWidth={width}>
-    <div class="screen" class:short={lines.length > 0 && lines.every((line) => line.states)}>
+    <div class={["screen", { short: lines.length > 0 && lines.every((line) => line.states) }]}>
       <Toolbar {view} series={typed} axis={source.axis} range={data?.range} {downloads} {isFile} {onchange} {onzoom}
         ontable={filled.length > 0 && !exporting.isBusy ? ontable : undefined} />
       {#if exporting.isBusy}<p role="status">Preparing the table…</p>{/if}

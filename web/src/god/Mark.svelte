@@ -7,7 +7,7 @@
 </script>
 
 <svg width="14" height="14" viewBox="-7 -7 14 14" aria-hidden="true" style:--own="var({look.colour})">
-  <path class:hollow={look.isHollow} d={look.path} />
+  <path class={{ hollow: look.isHollow }} d={look.path} />
 </svg>
 
 <style>

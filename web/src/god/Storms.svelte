@@ -134,7 +134,7 @@
     <div class="panel">
       <h2>Settings</h2>
       {#each settings as { key, name, usual, offered, labels, unit = "" } (key)}
-        {@const value = worlds.run[key]}
+        {const value = $derived(worlds.run[key])}
         <label>
           {name}
           {#if offered.length > 0}

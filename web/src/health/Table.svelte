@@ -54,8 +54,8 @@
               </th>
               {#if hasStates}<td class="status">{#each states as one (one)}<Status state={one} {label} />{/each}</td>{/if}
               {#each cells as cell, k (k)}
-                {@const [text = "", ...notes] = cell.split("\n")}
-                <td data-header={headers[k + 1]} class:time={TIME.test(text)}>{text}{#if notes.length > 0}<small>{notes.join(" ")}</small>{/if}</td>
+                {const [text = "", ...notes] = $derived(cell.split("\n"))}
+                <td data-header={headers[k + 1]} class={{ time: TIME.test(text) }}>{text}{#if notes.length > 0}<small>{notes.join(" ")}</small>{/if}</td>
               {/each}
               {#if hasActions}<td class="actions">{#if handling}<Actions {name} {handling} />{/if}</td>{/if}
             </tr>

@@ -69,7 +69,7 @@
     reason={problems.length > 0 ? `on ${affected(problems)}` : ""}
   />
   {#if learning && committee?.applied_steps}
-    {@const loss = typeof committee.loss === "number" ? `loss ${roundedLabel(committee.loss)}, ` : ""}
+    {const loss = $derived(typeof committee.loss === "number" ? `loss ${roundedLabel(committee.loss)}, ` : "")}
     <Answer
       question="Federated learning"
       answer="{committee.stall ? 'Stalled, ' : learning.converged ? 'Converged, ' : ''}{some(committee.applied_steps, 'applied step')}"

@@ -45,7 +45,7 @@
 {/if}
 {#if history.error}<p class="panel" role="alert">Cannot load the models: {history.error}</p>{/if}
 {#if discarded.length > 0}
-  {@const last = discarded.at(-1)!}
+  {const last = $derived(discarded.at(-1)!)}
   <section class="panel" aria-label="Discarded models">
     <h2>{some(discarded.length, "discarded model")}</h2>
     Another part of the swarm had trained further, so its model prevailed. The last discarded model,
@@ -77,7 +77,7 @@
                   <label><input type="radio" name="figure" checked={name === figure?.name} onchange={() => (chosen = name)} />{name}</label>
                 </th>
                 {#each buckets as own, kind (kind)}
-                  {@const last = own.at(-1)}
+                  {const last = $derived(own.at(-1))}
                   <td>{#if last}{Number(last[1].toPrecision(4))} <small>step {count(last[0])}</small>{:else}–{/if}</td>
                 {/each}
               </tr>

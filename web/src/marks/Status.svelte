@@ -8,7 +8,7 @@
 
 <span>
   <svg style:color="var({look.colour})" width="14" height="14" viewBox="-7 -7 14 14" aria-hidden="true">
-    <path class:hollow={look.isHollow} d={look.path} />
+    <path class={{ hollow: look.isHollow }} d={look.path} />
   </svg>{label ?? look.label}
 </span>
 

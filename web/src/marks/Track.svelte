@@ -179,7 +179,7 @@
       <path class="now" d="M{Math.round(x(position)) + 0.5} {LINE}V{height}" />
       {#each labels as run (run.from)}
         <g
-          class:later={run.from > reading}
+          class={{ later: run.from > reading }}
           transform="translate({run.label} 0)"
         >
           <title>{MEANINGS[run.regime]}</title>

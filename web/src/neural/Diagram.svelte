@@ -53,13 +53,11 @@
 
 <svelte:window onkeydown={press} />
 
-<div class="graph" class:narrow style:height="{layout.height}px" style:--stage="{STAGE_MS}ms">
+<div class={["graph", { narrow }]} style:height="{layout.height}px" style:--stage="{STAGE_MS}ms">
   <svg {width} height={layout.height} aria-hidden="true">
     {#each links as { from, level, isNegative }, i (i)}
       <path
-        class="link"
-        class:negative={isNegative}
-        class:strong={from.isSelected || (tap && from.tap === picked)}
+        class={["link", { negative: isNegative, strong: from.isSelected || (tap && from.tap === picked) }]}
         d={paths[i]}
         stroke-width={0.75 + 4 * level}
       />
@@ -78,17 +76,17 @@
     {/key}
   </svg>
   {#each LAYERS as { name, line }, layer (name)}
-    {@const at = layout.heading(layer)}
-    <section class="layer" class:small={layer < 2}>
+    {const at = $derived(layout.heading(layer))}
+    <section class={["layer", { small: layer < 2 }]}>
       <h3 style:left="{at.x}px" style:top="{at.y}px">
         <b>{name}</b>
         <span>{line}{layer === 0 && field.unit ? ` in ${field.unit}` : ""}</span>
       </h3>
       <ul>
         {#each nodes.filter((node) => node.layer === layer) as node (node.slot)}
-          {@const box = layout.box(node)}
+          {const box = $derived(layout.box(node))}
           <li
-            class:strong={node.isSelected || (tap && node.tap === picked)}
+            class={{ strong: node.isSelected || (tap && node.tap === picked) }}
             style:left="{box.x - box.width / 2}px"
             style:top="{box.y - box.height / 2}px"
             style:width="{box.width}px"

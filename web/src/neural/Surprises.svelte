@@ -45,9 +45,7 @@
   <path class="zero" d="M0 {height / 2}H{width}" />
   {#each bars as bar (bar.reading)}
     <rect
-      class="bar"
-      class:present={bar.reading === reading}
-      class:ahead={bar.reading > reading}
+      class={["bar", { present: bar.reading === reading, ahead: bar.reading > reading }]}
       x={bar.x}
       y={bar.y}
       width={Math.max(step - 2, 1)}

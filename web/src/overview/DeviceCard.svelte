@@ -33,8 +33,7 @@
 </script>
 
 <article
-  class="panel"
-  class:urgent={card.need === "alert"}
+  class={["panel", { urgent: card.need === "alert" }]}
   style:--accent={card.state === "healthy" ? undefined : `var(${LOOKS[card.state].colour})`}
 >
   <div class="ends">
@@ -48,8 +47,8 @@
   <Reasons condition={card} {now} />
   <ul>
     {#each rows as row (idOf(row.sensor))}
-      {@const { sensor } = row}
-      {@const href = exploreLink(sensor, sensor.isOverdue && sensor.time < period.from ? undefined : when)}
+      {const { sensor } = $derived(row)}
+      {const href = $derived(exploreLink(sensor, sensor.isOverdue && sensor.time < period.from ? undefined : when))}
       <SensorRow {row} {href} {now} label={rowLabel(card, row)} line={lines?.get(idOf(sensor))} showsAge={sensor.time !== device?.time} />
     {/each}
   </ul>

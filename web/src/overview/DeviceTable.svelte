@@ -38,9 +38,9 @@
       <tbody>
         {#if heading}<tr><th scope="rowgroup" colspan="5"><h2>{heading}</h2></th></tr>{/if}
         {#each cards as card (card.id)}
-          {@const device = card.device!}
-          {@const rows = mainRows(card, VALUES_SHOWN)}
-          {@const when = rangeOf(periodOf({ sensors: rows.map(({ sensor }) => sensor) }), now)}
+          {const device = $derived(card.device!)}
+          {const rows = $derived(mainRows(card, VALUES_SHOWN))}
+          {const when = $derived(rangeOf(periodOf({ sensors: rows.map(({ sensor }) => sensor) }), now))}
           <tr>
             <th scope="row">
               {#if rows.length > 0}<a href={exploreLink(device, when)}>{card.title}</a>{:else}{card.title}{/if}
@@ -49,7 +49,7 @@
             <td><Status state={card.state} /></td>
             <td class="values">
               {#each rows as row (idOf(row.sensor))}
-                {@const { field, unit } = display.of(row.sensor)}
+                {const { field, unit } = $derived(display.of(row.sensor))}
                 <span title="At {timestamp(row.sensor.time)}">
                   <small>{field}</small>
                   <b style:color={colourOf(row)}>{withUnit(valueText(row.sensor, 6).slice(0, 60), unit)}</b>
@@ -58,7 +58,7 @@
               {#if card.rows.length > rows.length}<small class="minor">and {count(card.rows.length - rows.length)} more</small>{/if}
               {#if isAlarming(card)}<p><Reasons condition={problemsOf([card, ...card.rows])} {now} /></p>{/if}
             </td>
-            <td class:minor={!isUrgent}>
+            <td class={{ minor: !isUrgent }}>
               {#if rows.length > 0}<small title={timestamp(device.time)}>{describeContact(device, now)}</small>{/if}
             </td>
             <td class="action">{#if rows.length > 0}<SetupButton series={readingsOf(card)} {device} title={card.title} />{/if}</td>

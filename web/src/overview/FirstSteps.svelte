@@ -17,7 +17,7 @@
   <h2>Send your first reading</h2>
   <p>Each device appears here a few seconds after its first reading.</p>
   {#if settings}
-    {@const port = settings.http.split(":").at(-1)}
+    {const port = $derived(settings.http.split(":").at(-1))}
     {#each firstSteps(settings, isProxied ? `http://RECORDER:${port}/` : `${location.origin}/`) as { title, text, code }, i (i)}
       <h3>{title}</h3>
       <p>{text}</p>

@@ -28,8 +28,7 @@
 </script>
 
 <li
-  class:marked={state}
-  class:old={sensor.isOverdue}
+  class={{ marked: state, old: sensor.isOverdue }}
   style:--state={state && `var(${LOOKS[state].colour})`}
   title="{sensor.stream}:{sensor.name} was {withUnit(text, unit)} at {timestamp(sensor.time)}"
 >

@@ -128,7 +128,7 @@
     {#if section.heading}<h2>{section.heading}</h2>{/if}
     <div class="cards">
       {#each section.cards as { card, rows, period } (card.id)}
-        {@const ontoggle = () => expanded.delete(card.id) || expanded.add(card.id)}
+        {const ontoggle = $derived(() => expanded.delete(card.id) || expanded.add(card.id))}
         <DeviceCard {card} {rows} {period} lines={lines.value} {now} showsGroup={section.isUrgent} {ontoggle} />
       {/each}
     </div>

@@ -36,8 +36,8 @@
 
 <svg viewBox="0 0 {STEP_COUNT} {HEIGHT}" preserveAspectRatio="none" role="img">
   {#if states}
-    {@const colours = stateColours(states)}
-    {@const totals = totalsOf(line)}
+    {const colours = $derived(stateColours(states))}
+    {const totals = $derived(totalsOf(line))}
     <title>{totals.slice(0, 5).map(({ state, held }) => `${states[state]!.name} for ${duration(held / 1000)}`).join(", ")}</title>
     {#each totals as { state, buckets: own } (state)}<path d={own.map(bar).join("")} fill={colours[state]!.fill} />{/each}
   {:else}

@@ -37,8 +37,8 @@
   </thead>
   <tbody>
     {#each claims as claim (claim.command)}
-      {@const [first, ...others] = claim.findings}
-      <tr class:breaks={!holds(claim)}>
+      {const [first, ...others] = $derived(claim.findings)}
+      <tr class={{ breaks: !holds(claim) }}>
         <th scope="row">
           <span aria-hidden="true">{holds(claim) ? "✓" : "✕"}</span>
           {holds(claim) ? "" : "Does not hold: "}

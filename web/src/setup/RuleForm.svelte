@@ -118,7 +118,7 @@
       <div class="line" role="group" aria-label="Notify">
         Notify
         {#each targetNames as target (target)}
-          {@const chosen = draft.targets ?? usualTargets}
+          {const chosen = $derived(draft.targets ?? usualTargets)}
           <label class="line">
             <input
               type="checkbox"

@@ -39,7 +39,7 @@
 <section class="panel" aria-label="Storage">
   <dl>
     {#each ITEMS as [name, describe] (name)}
-      {@const [value, note] = figures.value ? describe(figures.value) : [figures.error ? "Unknown" : "…", ""]}
+      {const [value, note] = $derived(figures.value ? describe(figures.value) : [figures.error ? "Unknown" : "…", ""])}
       <div>
         <dt>{name}</dt>
         <dd><strong>{value}</strong> {note}</dd>

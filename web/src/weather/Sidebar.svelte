@@ -25,7 +25,7 @@
     <section>
       <h2>Fields and error bounds</h2>
       {#each fields as field, i (i)}
-        {@const others = recording.fields.filter((one) => one === field || !fields.includes(one))}
+        {const others = $derived(recording.fields.filter((one) => one === field || !fields.includes(one)))}
         <div class="field">
           <Choice
             label="Field {i + 1}"

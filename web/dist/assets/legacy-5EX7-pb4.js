@@ -1,0 +1,1 @@
+import{Jn as e}from"./index-C7TSmyTy.js";e();

@@ -1,1 +1,0 @@
-import{Yn as e}from"./index-B6L1l-CB.js";e();
