@@ -37,8 +37,11 @@ set(CPACK_PRE_BUILD_SCRIPTS ${PROJECT_SOURCE_DIR}/packaging/debian/finish.cmake)
 
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libqres${soversion})
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libs)
-set(CPACK_DEBIAN_LIBRARY_PACKAGE_CONTROL_EXTRA
-    ${PROJECT_SOURCE_DIR}/packaging/debian/triggers)
+# With strict permissions, CPack 4.4 would make this file executable.
+configure_file(packaging/debian/triggers debian/triggers
+               COPYONLY NO_SOURCE_PERMISSIONS)
+set(CPACK_DEBIAN_LIBRARY_PACKAGE_CONTROL_EXTRA ${PROJECT_BINARY_DIR}/debian/triggers)
+set(CPACK_DEBIAN_LIBRARY_PACKAGE_CONTROL_STRICT_PERMISSION OFF)
 set(CPACK_COMPONENT_LIBRARY_DESCRIPTION
 "lossless compression for sensor time series (shared libraries)
 libqres compresses samples in memory, in packets and in streams. libqres-files

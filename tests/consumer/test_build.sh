@@ -74,8 +74,8 @@ warnings_fail_in_presets() {
     presets=$("$cmake" -S "$tree" --list-presets | cut -s -d '"' -f 2)
     [ -n "$presets" ] || return 1
     for preset in $presets; do
-        "$cmake" -S "$tree" -B "$work/preset" --preset "$preset" -N |
-            grep 'QRES_WERROR="ON"' || return 1
+        "$cmake" -S "$tree" -B "$work/preset" --preset "$preset" -N \
+            --log-level=verbose | grep 'QRES_WERROR="ON"' || return 1
     done
     configure preset --preset dev -DBUILD_TESTING=OFF -DQRES_PROGRAMS=OFF &&
         flags preset | grep -e ' -Werror '
