@@ -521,8 +521,8 @@ def files_that_another_program_holds(here):
         ("t.csv", SHARE_READ, "decompress -f t.qres"),
         ("t.csv", SHARE_NOTHING, "compress -f t.csv"),
         ("t.qres", SHARE_READ_WRITE, "compress -f --level 0 t.csv"),
-        ("t.qres", SHARE_READ, "append t.qres t.csv"),
-        ("t.qres", SHARE_READ_WRITE, "merge t.qres t.csv"),
+        ("t.qres", SHARE_READ, "append -f t.qres t.csv"),
+        ("t.qres", SHARE_READ_WRITE, "merge -f t.qres t.csv"),
     ):
         before = {path: path.read_bytes() for path in here.iterdir()}
         with held_open(here / name, share):
