@@ -522,7 +522,8 @@ int schema_record_meanings(const struct schema_record *record,
             complete_counts(counts, &known->of[i],
                             &table->group.column[i].shape);
         }
-        if (counts->count[COUNT_LABEL] != 0) { /* only then it is needed */
+        /* Only these cells need the name. */
+        if (counts->count[COUNT_LABEL] + counts->count[COUNT_UNIT] != 0) {
             name.text = qres_dialect_name(&table->dialect, i, &name.size);
         }
         qres_meaning_keep_values(&known->of[i], counts, name);

@@ -167,6 +167,8 @@ bool qres_meaning_find_time(struct qres_cell cell, struct qres_shape *shape);
  * version is no number. */
 void qres_meaning_heed(struct qres_meaning *meaning, const uint8_t *name,
                        size_t size);
+/* "battery_v" and "P (kW)". Only the case tells mW from MW. */
+bool qres_meaning_name_has_unit(const uint8_t *name, size_t size, uint8_t unit);
 
 /* ==== Evidence for logical types (meaning_counts.c) ======================= */
 

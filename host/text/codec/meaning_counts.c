@@ -450,6 +450,11 @@ void qres_meaning_keep_values(struct qres_meaning *meaning,
     bool keeps_zeros =
         count[COUNT_LABEL] != 0 && has_significant_zeros(counts, name);
 
+    /* 1.02 kW does not make kilowatts of the plain numbers around it. */
+    if (count[COUNT_NO_UNIT] > count[COUNT_UNIT] && !meaning->is_unit_rare &&
+        !qres_meaning_name_has_unit(name.text, name.size, meaning->unit)) {
+        meaning->unit = 0;
+    }
     if (meaning->is_padded && count[COUNT_LABEL] != 0 && !keeps_zeros &&
         !meaning->mixed) {
         meaning->kind = has_fractions(counts, meaning->comma)

@@ -664,8 +664,8 @@ static void keep_strings(struct qres_meaning *meaning) {
     }
 }
 
-/* "battery_v" and "P (kW)". Only the case tells mW from MW. */
-static bool ends_in_unit(const uint8_t *name, size_t size, uint8_t unit) {
+bool qres_meaning_name_has_unit(const uint8_t *name, size_t size,
+                                uint8_t unit) {
     const char *text = qres_number_text_unit(unit);
     size_t length = strlen(text);
 
@@ -713,7 +713,7 @@ void qres_meanings_decide(struct qres_meanings *meanings) {
             qres_meaning_drop_epoch(&meanings->of[i]);
         }
         if (meanings->of[i].unit == 0 &&
-            ends_in_unit(name, size, meanings->counts[i].unit)) {
+            qres_meaning_name_has_unit(name, size, meanings->counts[i].unit)) {
             meanings->of[i].unit = meanings->counts[i].unit;
             meanings->of[i].is_unit_rare = true;
         }

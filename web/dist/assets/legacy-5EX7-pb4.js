@@ -1,1 +1,0 @@
-import{Jn as e}from"./index-C7TSmyTy.js";e();

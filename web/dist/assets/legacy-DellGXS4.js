@@ -1,0 +1,1 @@
+import{Jn as e}from"./index-B-0I1Qdd.js";e();
