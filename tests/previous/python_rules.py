@@ -131,6 +131,8 @@ def outcome(error):
             text = str(error)
         elif unequal and "python_rules.equal" in source:
             value = unequal[0]
+            if isinstance(value, dict) and all(isinstance(key, Path) for key in value):
+                value = dict(sorted(value.items()))  # file systems differ in order
             text = repr(sorted(map(repr, value)) if isinstance(value, set) else value)
         else:
             text = source.replace("python_rules.", "")
