@@ -77,13 +77,17 @@ def test_order_projection_and_time_range(directory):
                   "SELECT count(*) FROM c WHERE id = rowid",
                   "SELECT count(*) FROM @ a JOIN @ b ON a.id = b.id AND b.id < 9"]:
         compare(connection, query)
-    with noticed("case"):
-        qres.write("u.qres", {"ID": np.arange(3)})
-        rows(connection, "SELECT count(*) FROM '*.qres'")
+    qres.write("cut.qres", {"id": np.arange(3)})
+    os.truncate("cut.qres", os.path.getsize("cut.qres") - 5)
+    with raises(duckdb.Error, "truncated file.*partial"):
+        rows(connection, "FROM 'cut.qres'")
+    query = "FROM read_qres('cut.qres', partial=true)"
+    with noticed("cut.qres"):
+        assert rows(connection, query) == [(0,), (1,), (2,)]
     if not IS_GUARDED:
         connection.execute("SET warnings_as_errors = true")
-        with raises(duckdb.Error, "case"):
-            rows(connection, "FROM '*.qres'")
+        with raises(duckdb.Error, "cut.qres"):
+            rows(connection, query)
 
 
 def test_copy_never_touches_an_archive(directory):
