@@ -336,7 +336,9 @@ class Archive:
         outcome = {0: "done", -9: "killed", 3: "failed"}.get(status, "refused")
         if outcome == "refused":  # it may remove the lock file of a killed merge
             assert self.layout in ("sensors", "exports"), "no files overlap"
-            assert tables() == old_tables and tree().items() <= old_tree.items()
+            assert tables() == old_tables
+            # A fault may hit its clean-up, which the next merge then completes.
+            assert fault or tree().items() <= old_tree.items()
         elif outcome == "failed" and not is_unfinished:
             assert tables() == old_tables
         if fault:
