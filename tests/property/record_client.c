@@ -95,19 +95,39 @@ static void note_open_dates(void *context, const struct qres_error *notice) {
     *(bool *)context |= strstr(notice->text, "its dates match both") != NULL;
 }
 
-/* A record cannot tell that a column is text because its dates are open. */
-static bool has_open_dates(const struct qres_buffer *bytes) {
+/* Of the row time: the column `time`, or by default the detected one. */
+static bool is_time_open(const struct qres_buffer *bytes, const char *time) {
     bool is_open = false;
     const struct qres_options options = {.bytes = bytes->data,
                                          .size = bytes->size,
+                                         .time = time,
                                          .notice = note_open_dates,
                                          .context = &is_open};
     struct qres_buffer text = {0};
     struct qres_file *file;
 
-    insist(qres_open(&file, NULL, &options, NULL) == QRES_OK, "cannot open");
-    (void)qres_file_export(file, NULL, QRES_NPY, collect, &text, NULL);
+    if (qres_open(&file, NULL, &options, NULL) == QRES_OK) {
+        (void)qres_file_export(file, NULL, QRES_NPY, collect, &text, NULL);
+        qres_file_close(file);
+    }
     qres_buffer_free(&text);
+    return is_open;
+}
+
+/* A record cannot tell that a column is text because its dates are open. */
+static bool has_open_dates(const struct qres_buffer *bytes) {
+    const struct qres_options options = {.bytes = bytes->data,
+                                         .size = bytes->size};
+    bool is_open = is_time_open(bytes, NULL);
+    const struct qres_info *info;
+    struct qres_file *file;
+
+    insist(qres_open(&file, NULL, &options, NULL) == QRES_OK, "cannot open");
+    info = qres_file_info(file);
+    for (uint64_t i = 0; i < info->field_count && !is_open; i++) {
+        is_open = info->fields[i].kind == QRES_TEXT &&
+                  is_time_open(bytes, info->fields[i].name);
+    }
     qres_file_close(file);
     return is_open;
 }

@@ -192,10 +192,15 @@ static uint8_t find_own_order(const struct time_columns *times,
     order = order != QRES_ORDER_NONE ? order : read_stored_order(groups);
     for (uint32_t i = 0; i < groups->column_count && order == QRES_ORDER_NONE;
          i++) {
-        const struct qres_table_column column = {
-            .shape = groups->table.group.column[i].shape};
+        struct qres_table_column column = {0};
         struct time_columns own;
 
+        /* Settling loads later row groups, whose shapes may differ. */
+        if (groups->index.places.count > 1 &&
+            table_groups_schema(groups, 0, &ignored) != QRES_OK) {
+            break;
+        }
+        column.shape = groups->table.group.column[i].shape;
         if (!time_key_has(&times->key, i) && may_have_short_dates(&column) &&
             time_columns_guess(&own, groups, &(struct time_key){{i}, 1, ""},
                                &ignored) == QRES_OK &&

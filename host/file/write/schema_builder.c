@@ -56,16 +56,33 @@ static int find_column_formats(struct schema_builder *builder, bool settles) {
                     : time_columns_guess(own, &builder->groups, &key, &ignored);
         record->has_state = record->has_state && !own->is_open;
         record->times.has_tabs |= own->has_tabs;
-        if (settles) {
-            uint8_t order = time_columns_order(&record->times);
-
-            time_columns_follow(own, order != QRES_ORDER_NONE
-                                         ? order
-                                         : builder->dialect.date_order);
-        }
         memcpy(format, own->key.format, sizeof own->key.format);
     }
     return result;
+}
+
+/* As a reader: by the row time, the dialect, and then the other columns. */
+static void share_date_order(struct schema_builder *builder) {
+    struct schema_record *record = &builder->record;
+    uint8_t order = time_columns_order(&record->times);
+
+    order = order != QRES_ORDER_NONE ? order : builder->dialect.date_order;
+    for (uint32_t i = 0; i < record->column_count && order == QRES_ORDER_NONE;
+         i++) {
+        if (!time_key_has(&record->times.key, i)) {
+            order = time_columns_order(&builder->guesses[i].times);
+        }
+    }
+    for (uint32_t i = 0; i < record->column_count; i++) {
+        struct time_columns *own = &builder->guesses[i].times;
+        char *format = record->columns[i].time_format;
+
+        if (!time_columns_derive(&record->times, i, builder->guesses[i].kind,
+                                 format)) {
+            time_columns_follow(own, order);
+            memcpy(format, own->key.format, sizeof own->key.format);
+        }
+    }
 }
 
 static int open_spool(struct schema_builder *builder) {
@@ -156,7 +173,9 @@ static int settle_formats(struct schema_builder *builder) {
     time_columns_impose(&builder->record.times, builder->dialect.date_order);
     RETURN_IF_ERROR(time_columns_settle(&builder->record.times,
                                         &builder->groups, &(struct fault){0}));
-    return find_column_formats(builder, true);
+    RETURN_IF_ERROR(find_column_formats(builder, true));
+    share_date_order(builder);
+    return QRES_OK;
 }
 
 static int settle_times(struct schema_builder *builder,

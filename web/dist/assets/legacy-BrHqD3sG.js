@@ -1,0 +1,1 @@
+import{Jn as e}from"./index-BsxiTFPe.js";e();

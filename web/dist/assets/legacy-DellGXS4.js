@@ -1,1 +1,0 @@
-import{Jn as e}from"./index-B-0I1Qdd.js";e();
