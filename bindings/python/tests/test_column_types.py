@@ -138,7 +138,7 @@ def test_end_of_day_is_a_duration(directory):
 
 def test_large_file(directory):
     """With a schema record, statistics and several row groups."""
-    stamps = np.datetime64("2025-06-01", "s") + np.arange(70000) * np.timedelta64(7, "s")
+    stamps = np.datetime64("2025-06-01") + np.arange(70000) * np.timedelta64(7, "s")
     values = np.random.default_rng(1).integers(1 << 20, size=len(stamps))
     source, stored = directory / "a.csv", directory / "a.qres"
     source.write_text("Date,Time,v\n" + "".join(
