@@ -32,7 +32,6 @@ set(CPACK_DEBIAN_PACKAGE_MAINTAINER ${QRES_MAINTAINER})
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS ON)
 set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS_POLICY >=)
-set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_PRE_BUILD_SCRIPTS ${PROJECT_SOURCE_DIR}/packaging/debian/finish.cmake)
 
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libqres${soversion})
@@ -41,7 +40,6 @@ set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libs)
 configure_file(packaging/debian/triggers debian/triggers
                COPYONLY NO_SOURCE_PERMISSIONS)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_CONTROL_EXTRA ${PROJECT_BINARY_DIR}/debian/triggers)
-set(CPACK_DEBIAN_LIBRARY_PACKAGE_CONTROL_STRICT_PERMISSION OFF)
 set(CPACK_COMPONENT_LIBRARY_DESCRIPTION
 "lossless compression for sensor time series (shared libraries)
 libqres compresses samples in memory, in packets and in streams. libqres-files
@@ -72,6 +70,7 @@ set(CPACK_DEBIAN_QRESD_PACKAGE_SECTION utils)
 set(CPACK_DEBIAN_QRESD_PACKAGE_DEPENDS "libmosquitto1 (>= 2.0)")
 set(CPACK_DEBIAN_QRESD_PACKAGE_RECOMMENDS
     "qres, tzdata, libcurl4, ca-certificates, libssl3")
+set(CPACK_DEBIAN_QRESD_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_QRESD_PACKAGE_CONTROL_EXTRA
     ${PROJECT_SOURCE_DIR}/packaging/debian/conffiles
     ${PROJECT_SOURCE_DIR}/packaging/debian/postinst
