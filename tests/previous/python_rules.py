@@ -132,7 +132,8 @@ def outcome(error):
         elif unequal and "python_rules.equal" in source:
             value = unequal[0]
             if isinstance(value, dict) and all(isinstance(key, Path) for key in value):
-                value = dict(sorted(value.items()))  # file systems differ in order
+                # The order and the temporary files of a directory vary by run.
+                value = sorted(str(path) for path in value if "/." not in str(path))
             text = repr(sorted(map(repr, value)) if isinstance(value, set) else value)
         else:
             text = source.replace("python_rules.", "")

@@ -191,7 +191,7 @@ def parse_options():
     parser.add_argument("cases", nargs="*", default=[],
                         help="such as cat_rows, merging or README.md")
     parser.add_argument("--release", default=RELEASE, help="default: %(default)s")
-    parser.add_argument("--venv", type=Path, help="default: BUILD/python")
+    parser.add_argument("--venv", type=Path, help="default: BUILD/system-python")
     parser.add_argument("--accepted", type=Path,
                         help="default: accepted.txt, or none for another release")
     options = parser.parse_intermixed_args()
