@@ -198,7 +198,7 @@ static uint64_t hash_decoded_row(struct repeat_check *check, uint64_t row,
                                    value.size > DBL_DECIMAL_DIG + 1;
         for (size_t k = 0; k <= value.size; k++) {
             hash = (hash ^ (k < value.size ? value.text[k] : 256U)) *
-                   MERGE_HASH_FACTOR;
+                   HASH_MULTIPLIER;
             hash ^= hash >> 29;
         }
     }

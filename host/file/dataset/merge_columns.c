@@ -3,7 +3,7 @@
  *
  * Module: file/dataset. Spec: spec/inference.md 9.
  */
-#include "file_dataset_private.h"
+#include "merge_private.h"
 
 #include <float.h>
 #include <inttypes.h>

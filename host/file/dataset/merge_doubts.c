@@ -4,7 +4,7 @@
  * Module: file/dataset. Spec: spec/inference.md 10.1. A doubt refuses only the
  * ranges whose result depends on it.
  */
-#include "file_dataset_private.h"
+#include "merge_private.h"
 #include "files_row_time.h"
 
 #define DOUBT_DAY_NS INT64_C(86400000000000)

@@ -3,7 +3,7 @@
  *
  * Module: file/dataset. Spec: spec/inference.md 10.3.
  */
-#include "file_dataset_private.h"
+#include "merge_private.h"
 
 /* Smaller row groups, such as those of short appends, are repacked. */
 #define COPIED_CELLS_MIN 4096

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "file_dataset_private.h"
+#include "merge_private.h"
 #include "state_file.h"
 #include "table_batch.h"
 

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "directories.h"
-#include "file_dataset_private.h"
+#include "merge_private.h"
 #include "merge_journal.h"
 
 #define JOURNAL_MAGIC "qres merge journal 1\n"

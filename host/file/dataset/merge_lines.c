@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "file_dataset_private.h"
+#include "merge_private.h"
 #include "joined.h"
 #include "text_csv.h"
 #include "stored_kind.h"

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "compress_job.h"
-#include "file_dataset_private.h"
+#include "merge_private.h"
 
 #define INDEX_GROUP_COUNT 256 /* the limit of the format */
 #define INDEX_SIZE_MAX    65536

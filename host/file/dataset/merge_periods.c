@@ -5,7 +5,7 @@
  */
 #include <inttypes.h>
 
-#include "file_dataset_private.h"
+#include "merge_private.h"
 
 /* A gap is longer than so many usual steps. */
 #define GAP_STEPS 20

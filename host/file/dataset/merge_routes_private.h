@@ -6,7 +6,7 @@
 #ifndef QRES_HOST_MERGE_ROUTES_PRIVATE_H
 #define QRES_HOST_MERGE_ROUTES_PRIVATE_H
 
-#include "file_dataset_private.h"
+#include "merge_private.h"
 
 /* A stored file, or one that a new partition gets. */
 struct routed_file {

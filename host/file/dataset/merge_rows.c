@@ -10,7 +10,7 @@
 
 #include "base_collections.h"
 #include "column_list.h"
-#include "file_dataset_private.h"
+#include "merge_private.h"
 #include "qres/hash.h"
 
 /* March 1973: beyond 20250601 as seconds, and today's seconds as ms. */

@@ -10,7 +10,7 @@
 
 #include "append_job.h"
 #include "base_collections.h"
-#include "file_dataset_private.h"
+#include "merge_private.h"
 #include "format_table.h"
 #include "joined.h"
 

@@ -11,7 +11,7 @@
 #include "base_collections.h"
 #include "base_json.h"
 #include "fields_note.h"
-#include "file_dataset_private.h"
+#include "merge_private.h"
 #include "row_time_choice.h"
 #include "text_shape.h"
 #include "text_time.h"

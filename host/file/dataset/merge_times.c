@@ -8,7 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "file_dataset_private.h"
+#include "merge_private.h"
 #include "files_row_time.h"
 #include "files_rows.h"
 #include "row_time_choice.h"

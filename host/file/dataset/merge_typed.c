@@ -10,7 +10,7 @@
 
 #include "append_job.h"
 #include "base_collections.h"
-#include "file_dataset_private.h"
+#include "merge_private.h"
 #include "row_time_choice.h"
 #include "files_row_time.h"
 #include "files_rows.h"

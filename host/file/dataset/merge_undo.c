@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "file_dataset_private.h"
+#include "merge_private.h"
 #include "merge_journal.h"
 
 /* ---- keeping ------------------------------------------------------------ */

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "file_dataset_private.h"
+#include "merge_private.h"
 #include "qres/hash.h"
 
 /* A candidate is queued as this, its key cells and its bytes. */

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "directories.h"
-#include "file_dataset_private.h"
+#include "merge_private.h"
 #include "merge_journal.h"
 #include "qres/hash.h"
 
