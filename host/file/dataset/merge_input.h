@@ -42,12 +42,8 @@ struct merge_times {
     bool is_converted; /* to a typed column, so formats do not matter */
     bool has_other_formats;
     bool has_ambiguous_input;
-    bool is_doubted; /* rows are removed although they contradict their times */
     uint8_t date_order;
     struct time_span kept; /* of the result, if merge_needs_times */
-    struct string_array
-        rivals;            /* values of --time that must remove the same rows */
-    uint64_t deleted_hash; /* of the positions of the removed rows */
     char bounds[2][QRES_MOMENT_TEXT_SIZE]; /* room for those of the plan */
 };
 
@@ -79,24 +75,11 @@ int merge_check_times(const struct time_columns *times, struct fault *fault);
 /* The part of merge_note_input that fills merge->times. */
 int merge_note_times(struct merge_job *merge, size_t index,
                      const struct qres_file *file, const uint32_t *places);
-/*
- * merge_doubts.c: tests the row times of an input that is sorted or may lose
- * rows. Refuses, or may set times.is_doubted.
- */
-int merge_check_row_times(struct merge_job *merge, const struct qres_file *file,
-                          const struct time_columns *own);
-/*
- * Whether an input has timestamps that are invalid, not merely null. Refuses
- * the merge if it would keep such a row of a date that it removes.
- */
-int merge_find_invalid_times(struct merge_job *merge, bool *is_found);
 void merge_survey_row(struct merge_survey *survey, const struct merge_row *row);
 /* Refuses doubtful units and zones. An absent bound of `range` is zeroed. */
 int merge_check_survey(struct merge_job *merge,
                        const struct merge_survey *survey,
                        const struct qres_moment range[2]);
-/* Repeats the merge as a dry run for each rival, and refuses a difference. */
-int merge_try_rivals(struct merge_job *merge);
 /* Refuses a flushed result whose rows would be read with other times. */
 int merge_verify_times(struct merge_job *merge);
 

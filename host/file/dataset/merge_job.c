@@ -41,8 +41,7 @@ bool merge_keeps_previous(const struct merge_job *merge) {
     }
     return (merge_removes_rows(merge) ||
             request->plan.removes_duplicates != 0) &&
-           (request->is_interactive || merge->times.is_doubted) &&
-           !merge_is_recorded(merge->target);
+           request->is_interactive && !merge_is_recorded(merge->target);
 }
 
 static const char *find_request_problem(const struct merge_request *request) {
@@ -337,7 +336,6 @@ static int write_merge_result(struct merge_job *merge) {
     merge->result.size =
         merge->is_unchanged ? merge->first->qres.size : merge->out.size;
     RETURN_IF_ERROR(output_reread(&merge->out, &flushed, &merge->fault));
-    RETURN_IF_ERROR(merge_try_rivals(merge));
     if (merge->is_unchanged) {
         return QRES_OK;
     }
@@ -493,7 +491,6 @@ void merge_close(struct merge_job *merge) {
     }
     row_tail_close(&merge->tail);
     string_array_free(&merge->notices);
-    string_array_free(&merge->times.rivals);
     batch_schema_free(&merge->fields);
     batch_schema_free(&merge->keys);
     for (size_t i = 0; i < merge->input_count; i++) {

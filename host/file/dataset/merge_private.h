@@ -179,6 +179,11 @@ static inline bool merge_removes_rows(const struct merge_job *merge) {
            merge->request.plan.range_action != QRES_RANGE_NONE;
 }
 
+static inline bool merge_has_time_options(const struct merge_job *merge) {
+    return merge->request.options.time != NULL ||
+           merge->request.options.time_format != NULL;
+}
+
 static inline bool merge_needs_times(const struct merge_job *merge) {
     return merge->request.plan.sorts != 0 || merge_removes_rows(merge);
 }
@@ -193,8 +198,6 @@ static inline bool merge_edits_rows(const struct merge_job *merge) {
 /* ---- merge_rows.c ------------------------------------------------------- */
 
 #define MERGE_PROGRESS_ROWS 65536
-/* 2^64 divided by the golden ratio. */
-#define MERGE_HASH_FACTOR UINT64_C(0x9e3779b97f4a7c15)
 /* Reads any Unix time as its plain number. */
 #define MERGE_COUNT_FORMAT "%9s"
 
@@ -211,6 +214,7 @@ struct merge_row {
     bool is_malformed;
     bool is_replaced; /* by an update */
     bool has_time;
+    bool has_invalid_time; /* its cells are not null, but misfit the format */
     /* Without has_time: zeroed, or read by MERGE_COUNT_FORMAT. */
     struct qres_moment moment;
     int64_t key; /* orders instants; +-QRES_MOMENT_FAR if it cannot */

@@ -40,6 +40,7 @@ struct row_selector {
     int64_t number;     /* rows so far that were not deleted */
     struct queued_row last;
     uint64_t timeless_rows;
+    bool has_invalid_times;
     uint64_t outside_rows; /* new, but not in the range that they replace */
     uint64_t new_rows;     /* of further inputs, with a timestamp */
     bool deletes_recent;   /* a row after MERGE_EARLY_NS */
@@ -263,9 +264,6 @@ static void note_deleted_row(struct row_selector *selector,
             : NULL;
 
     merge->result.deleted_rows++;
-    merge->times.deleted_hash =
-        (merge->times.deleted_hash + (uint64_t)selector->number + 1) *
-        MERGE_HASH_FACTOR;
     time_span_include(&merge->deleted, &row->moment);
     selector->deletes_recent |= row->moment.clock_ns >= MERGE_EARLY_NS;
     selector->gap = selector->gap != NULL ? selector->gap : gap;
@@ -365,6 +363,7 @@ static int queue_result_row(void *visitor, const struct merge_row *row) {
         return drop_duplicate(selector, row);
     }
     selector->timeless_rows += !merge_has_sort_key(row);
+    selector->has_invalid_times |= row->has_invalid_time && !row->is_malformed;
     selector->outside_rows += replaces && selector->has_range &&
                               row->input != 0 && row->has_time &&
                               !is_in_merge_range(selector, row);
@@ -533,15 +532,18 @@ static int report_selection(const struct row_selector *selector) {
                          "the replaced rows; add it, even if it is empty",
                          merge->lacked_name);
     }
+    if (selector->has_invalid_times && merge_removes_rows(merge) &&
+        !merge_has_time_options(merge)) {
+        return fault_set(&merge->fault, QRES_E_ARG,
+                         "some timestamps do not fit the format '%.40s', so "
+                         "their rows would stay; specify --time-format, or "
+                         "accept that with --time '%.40s'",
+                         merge->times.key.format, merge->deletion.time_name);
+    }
     if (timeless != 0 && merge_needs_times(merge)) {
-        bool warns = false;
-
-        if (merge_removes_rows(merge)) {
-            RETURN_IF_ERROR(merge_find_invalid_times(merge, &warns));
-        }
         RETURN_IF_ERROR(merge_notice(
-            merge, "%skept %" PRIu64 " row%s without a valid timestamp%s",
-            warns ? DATASET_WARNING : "", timeless, timeless == 1 ? "" : "s",
+            merge, "kept %" PRIu64 " row%s without a valid timestamp%s",
+            timeless, timeless == 1 ? "" : "s",
             selector->last.time_ns != INT64_MIN ? " at the end" : ""));
     }
     return outside == 0 ? QRES_OK

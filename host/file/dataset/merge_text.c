@@ -435,6 +435,8 @@ static int visit_stage_line(void *context, uint32_t index,
     } else if (text->has_counts && text->counts.states[index] == TIME_KNOWN) {
         row.moment = text->counts.moments[index];
     }
+    row.has_invalid_time =
+        text->has_counts && text->row_times.states[index] == TIME_OTHER;
     if (text->key_cells.size != 0) {
         const struct qres_span span = text->key_spans.items[index];
 

@@ -6,15 +6,12 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include "merge_private.h"
 #include "files_row_time.h"
-#include "files_rows.h"
 #include "row_time_choice.h"
 
-#define TIME_NAMES_SIZE   41
-#define INTERVAL_ROWS_MAX 4096
+#define TIME_NAMES_SIZE 41
 
 /* ---- the inputs --------------------------------------------------------- */
 
@@ -155,198 +152,10 @@ static int find_named_rival(struct merge_job *merge, size_t index,
     return QRES_OK;
 }
 
-/* Whether `rest` is `other` and perhaps a remark, such as " (UTC)". */
-static bool repeats_name(const char *rest, const char *other) {
-    size_t size = strlen(other);
-
-    return strncasecmp(rest, other, size) == 0 &&
-           strchr("([", rest[size + strspn(rest + size, " ")]) != NULL;
-}
-
-/* Whether two names are equal except for words such as "start" and "end". */
-static bool names_interval(const char *start, const char *end) {
-    static const char *const words[][2] = {{"start", "end"},
-                                           {"start", "stop"},
-                                           {"start", "finish"},
-                                           {"started", "stopped"},
-                                           {"begin", "end"},
-                                           {"from", "to"},
-                                           {"from", "until"},
-                                           {"open", "close"},
-                                           {"departure", "arrival"},
-                                           {"pickup", "dropoff"},
-                                           {"von", "bis"},
-                                           {"beginn", "ende"},
-                                           {"start", "ende"},
-                                           {"beginning", "ending"},
-                                           {"from", "till"},
-                                           {"first", "last"},
-                                           {"in", "out"},
-                                           {"debut", "fin"},
-                                           {"van", "tot"}};
-
-    do {
-        for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-            size_t a = strlen(words[i][0]);
-            size_t b = strlen(words[i][1]);
-
-            if (strncasecmp(start, words[i][0], a) == 0 &&
-                strncasecmp(end, words[i][1], b) == 0 &&
-                (repeats_name(start + a, end + b) ||
-                 repeats_name(end + b, start + a))) {
-                return true;
-            }
-        }
-    } while (*start != '\0' && *start++ == *end++);
-    return false;
-}
-
-/* Hourly forecasts of the next hour have the same values as intervals. */
-static bool names_event(const char *name) {
-    static const char *const words[] = {"sent",     "receiv", "issue", "valid",
-                                        "forecast", "creat",  "updat"};
-
-    for (; *name != '\0'; name++) {
-        for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-            if (strncasecmp(name, words[i], strlen(words[i])) == 0) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-/* Whether most rows of two decoded columns begin where a neighbour ends. */
-static bool has_adjoining_rows(const struct qres_rows *rows) {
-    const struct batch_type type = batch_type_of(rows->fields, rows->types);
-    struct series_value before[2] = {{.type = SERIES_NULL}};
-    unsigned steps = 0;
-    unsigned joints = 0;
-
-    for (uint64_t i = 0; i < rows->count; i++) {
-        struct series_value start =
-            batch_value_at(&type, &rows->columns.cells[0], i);
-        struct series_value end =
-            batch_value_at(&type, &rows->columns.cells[1], i);
-
-        if (start.type != SERIES_INTEGER || end.type != SERIES_INTEGER) {
-            continue;
-        }
-        if (before[0].type != SERIES_NULL &&
-            start.integer != before[0].integer) {
-            steps++;
-            joints += start.integer > before[0].integer
-                          ? start.integer == before[1].integer
-                          : end.integer == before[0].integer;
-        }
-        before[0] = start;
-        before[1] = end;
-    }
-    return joints >= 2 && 2 * joints > steps;
-}
-
-static bool holds_intervals(const struct qres_file *file, uint32_t start,
-                            uint32_t end) {
-    const struct qres_field *a = &file->fields[start];
-    const struct qres_field *b = &file->fields[end];
-    const uint32_t columns[] = {start, end};
-    const struct qres_row_group part = {.row_count = file->info.row_count <
-                                                             INTERVAL_ROWS_MAX
-                                                         ? file->info.row_count
-                                                         : INTERVAL_ROWS_MAX};
-    struct fault fault = {0}; /* the doubt then remains */
-    struct qres_rows *rows = NULL;
-    bool holds;
-
-    if (start == end || a->kind != b->kind || names_event(a->name) ||
-        names_event(b->name) || names_interval(b->name, a->name) ||
-        time_name_rank(b->name) > time_name_rank(a->name)) {
-        return false;
-    }
-    holds =
-        files_rows_open_columns(file, &(struct qres_selection){0}, columns, 2,
-                                &rows, &fault) == QRES_OK &&
-        files_rows_decode(rows, &part, &fault) == QRES_OK &&
-        batch_columns_lend(&rows->columns, (size_t)rows->count) == QRES_OK &&
-        has_adjoining_rows(rows);
-    qres_rows_close(rows);
-    return holds;
-}
-
-/* The field that ends an interval which the row time starts; or COLUMN_NONE. */
-static uint32_t find_interval_end(const struct qres_file *file,
-                                  const struct time_key *key) {
-    uint32_t start = key->columns[0];
-    uint32_t end = COLUMN_NONE;
-
-    for (uint32_t i = 0; i < file->info.field_count; i++) {
-        /* Release 0.5 used the first timestamp column of a typed table. */
-        if (file->printer.source.kind == SOURCE_TYPED &&
-            batch_is_time(file->fields[i].kind) &&
-            (i < start || !batch_is_time(file->fields[start].kind))) {
-            return COLUMN_NONE;
-        }
-        if (end == COLUMN_NONE &&
-            names_interval(file->fields[start].name, file->fields[i].name)) {
-            end = i;
-        }
-    }
-    for (uint32_t i = 0;
-         i < file->info.field_count && end == COLUMN_NONE && key->count == 1;
-         i++) {
-        end = holds_intervals(file, start, i) ? i : end;
-    }
-    return end;
-}
-
-static int refuse_rival(struct merge_job *merge, const char *rival) {
-    return fault_set(&merge->fault, QRES_E_ARG,
-                     "the timestamp of a row may be \"%.40s\" or \"%.40s\"; to "
-                     "remove rows, choose one with --time",
-                     merge->deletion.time_name, rival);
-}
-
-/*
- * The inference reports only one of several equal candidates. An interval may
- * be that of a contract, so beside its `end`, timestamps of any name count.
- */
-static int add_further_rivals(struct merge_job *merge, size_t index,
-                              const struct qres_file *file,
-                              const struct time_columns *own, uint32_t end) {
-    const struct qres_field *chosen = &file->fields[own->key.columns[0]];
-    unsigned rank = end == COLUMN_NONE ? time_name_rank(chosen->name) : 0;
-
-    for (uint32_t i = 0; i < file->info.field_count; i++) {
-        const struct qres_field *field = &file->fields[i];
-        const struct time_key key = {{i}, 1, ""};
-        bool is_time = batch_is_time(field->kind);
-        struct time_columns parsed;
-
-        if (i == end || time_name_rank(field->name) < rank ||
-            time_key_has(&own->key, i) || time_key_has(&own->rival, i)) {
-            continue;
-        }
-        if (!is_time &&
-            (field->kind == QRES_TEXT || field->kind == chosen->kind)) {
-            RETURN_IF_ERROR(read_as_time(merge, index, &key, &parsed));
-            is_time = parsed.key.count != 0 &&
-                      qres_moment_parts(parsed.key.format) != QRES_MOMENT_CLOCK;
-        }
-        if (is_time) {
-            RETURN_IF_ERROR(
-                string_array_add(&merge->times.rivals, field->name));
-        }
-    }
-    return QRES_OK;
-}
-
 static int check_rivals(struct merge_job *merge, size_t index,
                         const struct qres_file *file,
                         struct time_columns *own) {
-    struct string_array *rivals = &merge->times.rivals;
     char rival[sizeof merge->deletion.time_name];
-    bool is_rival_end;
-    uint32_t end;
 
     RETURN_IF_ERROR(find_named_rival(merge, index, file, own));
     if (own->rival.count == 0) {
@@ -354,46 +163,39 @@ static int check_rivals(struct merge_job *merge, size_t index,
     }
     time_key_name(&own->rival, &file->printer.reader.schema, rival,
                   sizeof rival);
-    end = find_interval_end(file, &own->key);
-    is_rival_end = own->rival.columns[0] == end;
-    RETURN_IF_ERROR(is_rival_end ? QRES_OK : string_array_add(rivals, rival));
-    RETURN_IF_ERROR(add_further_rivals(merge, index, file, own, end));
-    if (merge->request.plan.updates != 0 && rivals->count != 0) {
-        return refuse_rival(merge, rivals->items[0]);
-    }
-    return QRES_OK;
+    return fault_set(&merge->fault, QRES_E_ARG,
+                     "the timestamp of a row may be \"%.40s\" or \"%.40s\"; to "
+                     "remove rows, choose one, as in --time '%.40s'",
+                     merge->deletion.time_name, rival,
+                     merge->deletion.time_name);
 }
 
-int merge_try_rivals(struct merge_job *merge) {
-    struct merge_request request = {.paths = merge->request.paths,
-                                    .path_count = merge->request.path_count,
-                                    .plan = merge->request.plan,
-                                    .options = merge->request.options,
-                                    .share = merge->request.share};
+/* Refuses to sort or remove rows by times that the rows contradict. */
+static int check_doubts(struct merge_job *merge, const struct qres_file *file,
+                        const struct time_columns *own) {
+    const struct qres_merge_plan *plan = &merge->request.plan;
+    const struct clock_range range =
+        files_read_range(plan->start, plan->stop, own->key.format);
+    struct time_verdict verdict;
+    unsigned doubts;
 
-    request.plan.is_dry_run = 1;
-    request.plan.level = "quick";
-    request.options.notice = NULL;
-    request.options.failure = NULL;
-    for (size_t i = 0; i < merge->times.rivals.count; i++) {
-        struct merge_job *trial = NULL;
-        bool agrees;
-        int result;
-
-        request.options.time = merge->times.rivals.items[i];
-        result = merge_open(&trial, &request, NULL);
-        agrees = result == QRES_OK &&
-                 !time_key_same_columns(&trial->times.key, &merge->times.key) &&
-                 trial->result.deleted_rows == merge->result.deleted_rows &&
-                 trial->times.deleted_hash == merge->times.deleted_hash;
-        merge_close(trial);
-        if (!agrees) {
-            return result == QRES_E_CANCEL || result == QRES_E_MEMORY
-                       ? result
-                       : refuse_rival(merge, request.options.time);
-        }
+    if (merge_has_time_options(merge)) {
+        return QRES_OK;
     }
-    return QRES_OK;
+    RETURN_IF_ERROR(
+        files_check_row_times(file, &own->key, &verdict, NULL, &merge->fault));
+    merge->ignores_clock |=
+        (verdict.doubts & (TIME_DOUBT_DIVIDED | TIME_DOUBT_HALF_DAY)) != 0;
+    if (own->is_given) { /* the user has left that column out */
+        verdict.doubts &= ~(unsigned)TIME_DOUBT_DIVIDED;
+    }
+    /* The other doubts do not change the order of rows. */
+    doubts = merge_removes_rows(merge)
+                 ? verdict.doubts
+                 : verdict.doubts & (TIME_DOUBT_MIDNIGHT | TIME_DOUBT_HALF_DAY);
+    return doubts != 0 && !files_has_chosen_format(file)
+               ? time_verdict_refuse(&verdict, doubts, &merge->fault)
+               : files_check_range(file, own, &range, &verdict, &merge->fault);
 }
 
 /* Whether the check of the rows has given two inputs different readings. */
@@ -569,7 +371,7 @@ int merge_note_times(struct merge_job *merge, size_t index,
     }
     if (may_lose_rows &&
         (merge_removes_rows(merge) || merge->request.plan.sorts != 0)) {
-        RETURN_IF_ERROR(merge_check_row_times(merge, file, &own));
+        RETURN_IF_ERROR(check_doubts(merge, file, &own));
     }
     input->has_unix_times = has_unix_format(&own.key);
     input->time = own.key;

@@ -442,10 +442,14 @@ static int visit_batch_rows(struct typed_merge *typed) {
             row.label = read_row_label(typed, labels, i);
         }
         row.key_cells = qres_buffer_view(&typed->key_cells);
-        row.has_time =
-            times->key.count != 0 &&
-            typed_cells_time(times->key.format, times->types, times->cells,
-                             times->key.count, i, &row.moment) == TIME_KNOWN;
+        if (times->key.count != 0) {
+            enum time_state state =
+                typed_cells_time(times->key.format, times->types, times->cells,
+                                 times->key.count, i, &row.moment);
+
+            row.has_time = state == TIME_KNOWN;
+            row.has_invalid_time = state == TIME_OTHER;
+        }
         if (row.has_time) { /* the stored value covers more years */
             row.key = times->is_timestamp
                           ? ((const int64_t *)times->cells[0].values)[i]

@@ -35,13 +35,6 @@ int files_check_row_times(const struct qres_file *file,
                           const struct time_key *key,
                           struct time_verdict *verdict, bool *has_labels,
                           struct fault *fault);
-/* Visits the rows whose cells are not null, but do not fit the key's format. */
-typedef int files_invalid_time(void *context, const struct time_key *key,
-                               struct qres_cell *cells);
-int files_visit_invalid_times(const struct qres_file *file,
-                              const struct time_key *key,
-                              files_invalid_time *visit, void *context,
-                              struct fault *fault);
 
 /* Clock times. A missing bound is INT64_MIN or INT64_MAX. */
 struct clock_range {
@@ -52,8 +45,6 @@ struct clock_range {
 
 struct clock_range files_read_range(const char *start, const char *stop,
                                     const char *format);
-/* Whether a bound lies within a day, hour or minute. */
-bool files_range_splits(const struct clock_range *range, int64_t unit_ns);
 /* False if no reading of the dates of a text table is in the range. */
 bool files_range_may_touch(const struct qres_file *file, const char *start,
                            const char *stop);

@@ -15,7 +15,6 @@
 #define WINDOW_COUNT 4
 #define WINDOW_ROWS  1024
 #define START_ROWS   1500 /* more than the minutes of a day */
-#define SCAN_ROWS    262144
 
 #define RANGE_SECOND_NS INT64_C(1000000000)
 #define RANGE_MINUTE_NS (60 * RANGE_SECOND_NS)
@@ -216,53 +215,6 @@ int files_check_row_times(const struct qres_file *file,
     return close_file_sample(&sample, fault);
 }
 
-/* ---- invalid times ------------------------------------------------------ */
-
-static int scan_part(struct file_sample *sample, const struct time_key *key,
-                     struct qres_row_group part, files_invalid_time *visit,
-                     void *context) {
-    struct check_window *windows = sample->windows; /* by place in the key */
-
-    for (uint32_t i = 0; i < key->count; i++) {
-        windows[i].text.size = windows[i].ends.count = 0;
-        RETURN_IF_ERROR(
-            read_window(sample, key->columns[i], part, &windows[i]));
-    }
-    for (size_t row = 0; row < windows[0].ends.count; row++) {
-        struct qres_cell cells[TIME_COLUMNS_MAX] = {{0}};
-        struct qres_moment moment;
-        uint64_t unused = 0;
-
-        for (uint32_t i = 0; i < key->count; i++) {
-            cells[i] = time_cell_trim(window_cell(&windows[i], row));
-        }
-        if (time_cells_read(key->format, cells, key->count, false, &moment,
-                            &unused) == TIME_OTHER) {
-            RETURN_IF_ERROR(visit(context, key, cells));
-        }
-    }
-    return QRES_OK;
-}
-
-int files_visit_invalid_times(const struct qres_file *file,
-                              const struct time_key *key,
-                              files_invalid_time *visit, void *context,
-                              struct fault *fault) {
-    uint64_t total = file->info.row_count;
-    struct file_sample sample;
-    int result = open_file_sample(&sample, file);
-
-    for (uint64_t row = 0; row < total && result == QRES_OK; row += SCAN_ROWS) {
-        const struct qres_row_group part = {
-            .first_row = row,
-            .row_count = total - row < SCAN_ROWS ? total - row : SCAN_ROWS};
-
-        result = scan_part(&sample, key, part, visit, context);
-    }
-    RETURN_IF_ERROR(close_file_sample(&sample, fault));
-    return fault_code(fault, result);
-}
-
 /* ---- time ranges -------------------------------------------------------- */
 
 /* An invalid bound is reported when the rows are selected. */
@@ -288,7 +240,7 @@ static bool splits_unit(int64_t bound, int64_t unit_ns) {
                                                        : RANGE_SECOND_NS);
 }
 
-bool files_range_splits(const struct clock_range *range, int64_t unit_ns) {
+static bool range_splits(const struct clock_range *range, int64_t unit_ns) {
     return range->is_given && unit_ns != 0 &&
            (splits_unit(range->from, unit_ns) ||
             splits_unit(range->to, unit_ns));
@@ -338,8 +290,8 @@ static unsigned find_decisive_doubts(const struct time_verdict *verdict,
                          verdict->course.unit != 0 &&
                          !time_course_is_daily(&verdict->course);
 
-    if (files_range_splits(range, lacks_minutes ? verdict->course.unit
-                                                : RANGE_DAY_NS)) {
+    if (range_splits(range,
+                     lacks_minutes ? verdict->course.unit : RANGE_DAY_NS)) {
         return doubts;
     }
     return range->is_given ? doubts & TIME_DOUBT_MIDNIGHT : 0;
@@ -361,7 +313,7 @@ int files_check_range(const struct qres_file *file,
     }
     /* Another column may hold the times of rows that share one. */
     if (own->is_given || !verdict->may_be_ordered ||
-        !files_range_splits(range, unit_ns)) {
+        !range_splits(range, unit_ns)) {
         return QRES_OK;
     }
     RETURN_IF_ERROR(
