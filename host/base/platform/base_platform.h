@@ -266,6 +266,8 @@ void platform_condition_broadcast(struct platform_condition *condition);
 /* For wall_clock.h. */
 int64_t platform_real_time_us(void);
 uint64_t platform_monotonic_us(void);
+/* A signal may end the sleep early. */
+void platform_sleep_ms(uint32_t duration_ms);
 /* Like gmtime_r, also before 1970. False if the year overflows. */
 bool platform_split_time(int64_t seconds, struct tm *date);
 

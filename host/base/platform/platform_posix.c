@@ -647,6 +647,10 @@ uint64_t platform_monotonic_us(void) {
     return read_clock_us(CLOCK_MONOTONIC);
 }
 
+void platform_sleep_ms(uint32_t duration_ms) {
+    (void)poll(NULL, 0, (int)duration_ms);
+}
+
 bool platform_split_time(int64_t seconds, struct tm *date) {
     time_t native = (time_t)seconds;
 

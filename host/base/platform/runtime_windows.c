@@ -125,6 +125,10 @@ uint64_t platform_thread_cpu_us(void) {
 }
 
 /* The runtime covers 1970 to 3000, and the calendar repeats every 400 years. */
+void platform_sleep_ms(uint32_t duration_ms) {
+    Sleep(duration_ms);
+}
+
 bool platform_split_time(int64_t seconds, struct tm *date) {
     const int64_t cycle_s = INT64_C(146097) * 86400;
     __time64_t shifted = seconds % cycle_s + cycle_s;
