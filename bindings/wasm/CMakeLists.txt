@@ -110,7 +110,7 @@ foreach(module ${wasm_host})
   file(GLOB found CONFIGURE_DEPENDS ${host_directory_${module}}/*.c)
   list(APPEND sources ${found})
 endforeach()
-list(FILTER sources EXCLUDE REGEX "/(append_job|typed_append|typed_import|appender[a-z_]*|folder|dir_list|\
+list(FILTER sources EXCLUDE REGEX "/(append_job|append_lock|typed_append|typed_import|appender[a-z_]*|folder|dir_list|\
 [a-z]*_windows|files_compress|telemetry_udp|udp_peer|assemble|disassemble|autoencoder|\
 bottleneck_gene|fit|fleet|trainer|sensors_door|watch_fill|decode_ahead|threes|\
 arrow_[a-z]*|files_arrow|prefetch|[a-z]*_scan|scan_[a-z]*|files_statistics|\
