@@ -1,5 +1,5 @@
 /*
- * qres-merge.h: rewrites tables: merge, repack, sort, delete and add columns.
+ * qres-merge.h: rewrites tables: merge, repack, sort, correct and compact.
  *
  * Module: file (host/file/dataset); link libqres-files. Spec: none; see
  * docs/guides/append-and-join.md. The conventions and general error codes of
@@ -20,22 +20,23 @@ extern "C" {
 /* What a merge does with a time range. */
 enum qres_range_action {
     QRES_RANGE_NONE,
-    QRES_RANGE_DELETE, /* delete its rows; requires `start` or `stop` */
+    QRES_RANGE_DELETE, /* delete its rows; requires `start`, `stop` or `where` */
     /*
      * Delete its rows from the first input only, and sort. Without `start` and
-     * `stop`, each further input replaces the range of its own timestamps.
+     * `stop`, each further input replaces the range of its own timestamps, in
+     * which it must have a row for each stored one.
      */
     QRES_RANGE_REPLACE
 };
 
 /* What a merge in place does with the previous version of a file. */
 enum qres_undo {
-    /* Keep it for a directory, or if the timestamps are doubtful. */
-    QRES_UNDO_DEFAULT,
-    QRES_UNDO_KEEP,
+    QRES_UNDO_DEFAULT, /* keep it for seven days if the rows change */
+    QRES_UNDO_KEEP,    /* also if they do not, as in a repack */
     /* Also erase older ones. With no other setting or input, do only that. */
     QRES_UNDO_DISCARD,
-    QRES_UNDO_RESTORE /* instead of merging; only `is_dry_run` may be set */
+    /* Undo the latest change instead. `replaces` accepts doubled rows. */
+    QRES_UNDO_RESTORE
 };
 
 /* The timestamps by which a merge deleted or replaced rows. */
@@ -59,7 +60,10 @@ struct qres_merge_plan {
     const char *stop;
     /* enum qres_partitioning: the directories KEY=VALUE that become columns. */
     uint64_t partitioning;
-    /* With `updates`: names or indices of columns, "site,sensor"; or NULL. */
+    /*
+     * With `updates` or QRES_RANGE_REPLACE: the names or indices of the columns
+     * that identify a series, "site,sensor"; or NULL. Other series stay.
+     */
     const char *key;
     /*
      * 1: each row of a further input replaces the row with the same timestamp
@@ -69,7 +73,16 @@ struct qres_merge_plan {
     struct qres_deletion *deletion; /* filled on success; or NULL */
     uint64_t is_dry_run; /* 1: compute the result, but change no file */
     uint64_t undo;       /* enum qres_undo */
-    uint64_t later[2];   /* reserved */
+    /*
+     * With QRES_RANGE_DELETE: NULL-terminated conditions "COLUMN=VALUE" that a
+     * deleted row meets, also of partition keys; or NULL.
+     */
+    const char *const *where;
+    /*
+     * 1: join the small files of a directory instead. The original files can
+     * then no longer be restored singly.
+     */
+    uint64_t compacts;
 };
 
 /* The result of qres_merge. */
@@ -107,20 +120,62 @@ struct qres_merged {
  * that is rewritten is locked against appends, and keeps the rows of its
  * write-ahead log.
  *
- * Without `output`, the first path may be a local directory if the plan removes
- * rows or duplicates. Each affected file is then rewritten, new rows go to
+ * Without `output`, the first path may be a local directory if the plan compacts it, or
+ * removes rows or duplicates. Each affected file is then rewritten, new rows go to
  * their partition, and `merged` describes the whole directory. After a crash,
  * the next merge finishes that change or rolls it back.
  *
  * Returns 0, QRES_E_EXISTS if `output` exists and `replaces` is 0, QRES_E_IO if
- * another writer has the file open, QRES_E_ARG if rows would be removed by a
- * doubtful timestamp column, unit or time zone, or QRES_E_DATA or QRES_E_RANGE
- * if an input does not fit the table. QRES_UNDO_RESTORE returns QRES_E_FOUND if
- * no version was kept, and QRES_E_DATA if a file has changed since the merge.
+ * another writer holds the target for over a minute, QRES_E_ARG if rows would be
+ * removed by a doubtful timestamp or from a series that the plan does not name,
+ * or QRES_E_DATA or QRES_E_RANGE if an input does not fit the table.
+ * QRES_UNDO_RESTORE returns QRES_E_ARG if no change is kept, and QRES_E_DATA if
+ * it would lose or double rows.
  */
 int qres_merge(const char *const *paths, const struct qres_merge_plan *plan,
                const struct qres_options *options, struct qres_merged *merged,
                struct qres_error *error);
+
+/* The values are stored in the names of previous versions. */
+enum qres_change_action {
+    QRES_CHANGE_UNKNOWN, /* release 0.7 kept it, without its effect */
+    QRES_CHANGE_MERGE,   /* it added or sorted rows, or repacked the file */
+    QRES_CHANGE_DELETE,
+    QRES_CHANGE_REPLACE,
+    QRES_CHANGE_UPDATE,
+    QRES_CHANGE_UNIQUE,
+    QRES_CHANGE_COMPACT
+};
+
+/* A change that can be undone. Its counts are those of the `kept_files`. */
+struct qres_change {
+    uint64_t time_us;    /* since 1970 */
+    uint64_t expires_us; /* a merge erases it from then on; 0: it stays */
+    uint64_t action;     /* enum qres_change_action */
+    uint64_t file_count; /* that it wrote or removed */
+    uint64_t kept_files; /* fewer if some are not below the path, or erased */
+    uint64_t removed_rows;
+    uint64_t added_rows;
+    uint64_t size;     /* bytes of the previous versions */
+    char first[40];    /* clock time of the earliest removed row; or "" */
+    char last[40];     /* of the latest one */
+    uint64_t later[4]; /* reserved */
+};
+
+/*
+ * Lists the kept changes of a file, or of the files below a directory, in the
+ * order in which QRES_UNDO_RESTORE undoes them. Thread-safe.
+ *
+ *   changes  out     [*count]  the first changes; may be NULL if *count is 0
+ *   count    in/out  the room in `changes`; then the number of all changes
+ *
+ * Returns 0, or QRES_E_FOUND if neither the path nor a version of it exists.
+ */
+int qres_history(const char *path, struct qres_change *changes, uint64_t *count,
+                 struct qres_error *error);
+
+/* A static word for an enum qres_change_action, such as "delete". */
+const char *qres_change_name(uint64_t action);
 
 /*
  * Adds the fields that a .qres file lacks as its last columns, which are null

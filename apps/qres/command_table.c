@@ -77,8 +77,10 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "Inputs are .qres files, text tables, directories or quoted patterns. "
          "Columns are matched by name, "
          "and new ones are added. Without IN, repacks a file that has grown by "
-         "appends. To delete, replace or update rows, or to remove duplicates, "
+         "appends. To delete, replace or update rows, to remove duplicates or "
+         "to compact, "
          "FILE may be a directory.\n"
+         "Each change is kept for seven days, and can be undone. "
          "After an error or a crash, the file has either its old or its new "
          "content. Lossy values are not rounded again. A message reports if "
          "decompress will no longer restore the original text. Rows that do "
@@ -94,8 +96,8 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres merge weather.qres day2.csv --update --dry-run\n"
          "# Delete one day\n"
          "qres merge weather.qres --delete --from 2016-02-01 --to 2016-02-02\n"
-         "# Delete the rows from a date on, and restore them\n"
-         "qres merge weather.qres --delete --from 2016-02-03 --keep-previous\n"
+         "# List the changes, and undo the latest one\n"
+         "qres merge weather.qres --history\n"
          "qres merge weather.qres --undo\n"},
     [COMMAND_INFO] =
         {"info", "FILE...", "show the schema and size of .qres files",

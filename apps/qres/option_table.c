@@ -89,11 +89,16 @@ static const struct cli_option option_table[] = {
      FIELD(sort), KNOWN_BY(MERGE), 0, OPTION_FLAG},
     {"unique", NULL, NULL, "keep only the first of identical rows",
      FIELD(unique), KNOWN_BY(MERGE), 0, OPTION_FLAG},
-    {"delete", NULL, NULL, "delete the rows in the time range",
+    {"delete", NULL, NULL,
+     "delete the rows that --from, --to and --where select",
      FIELD(delete_range), KNOWN_BY(MERGE), 0, OPTION_FLAG},
+    {"where", "COLUMN=VALUE", NULL,
+     "delete only rows in which a column or partition key has this value; if "
+     "repeated, all must match",
+     FIELD(where), KNOWN_BY(MERGE), 0, OPTION_CUSTOM},
     {"replace", NULL, NULL,
-     "delete the rows of FILE in the time range, by default from the first to "
-     "the last timestamp of each IN; implies --sort",
+     "replace the rows of FILE in the time range; without one, IN must have a "
+     "row for each stored one in its period; implies --sort",
      FIELD(replace_range), KNOWN_BY(MERGE), 0, OPTION_FLAG},
     {"from", "TIME", NULL,
      "start of the time range, such as 2016-01-31 or 2016-01-31T12:00:00",
@@ -105,15 +110,22 @@ static const struct cli_option option_table[] = {
      "add the rows that match none",
      FIELD(update), KNOWN_BY(MERGE), 0, OPTION_FLAG},
     {"key", "A,B", NULL,
-     "columns that identify a row besides its timestamp; implies --update",
+     "columns that identify a series, so that other series stay; implies "
+     "--update unless --replace is given",
      FIELD(key), KNOWN_BY(MERGE), 0, OPTION_TEXT},
     {"dry-run", NULL, NULL, "report the result, but change no file",
      FIELD(dry_run), KNOWN_BY(MERGE), 0, OPTION_FLAG},
-    {"undo", NULL, NULL, "restore the version before the last merge",
+    {"compact", NULL, NULL,
+     "join the small files of a directory that follow each other in time; the "
+     "original files can then no longer be restored singly",
+     FIELD(compact), KNOWN_BY(MERGE), 0, OPTION_FLAG},
+    {"history", NULL, NULL,
+     "list the kept changes with their time, effect and disk use",
+     FIELD(history), KNOWN_BY(MERGE), 0, OPTION_FLAG},
+    {"undo", NULL, NULL, "undo the latest change; repeat it to go further back",
      FIELD(undo), KNOWN_BY(MERGE), 0, OPTION_FLAG},
     {"keep-previous", NULL, NULL,
-     "keep the previous version for --undo; the default when rows are removed "
-     "on a terminal, in a directory, or by doubtful timestamps",
+     "keep the previous version even if no row changes, as in a repack",
      FIELD(keep_previous), KNOWN_BY(MERGE), 0, OPTION_FLAG},
     {"discard-previous", NULL, NULL,
      "keep no previous version, and erase older ones; without another change, "

@@ -79,7 +79,7 @@ struct options {
     const char *source;           /* name of a column; NULL: none */
     const char *state;            /* folder of a recorder; NULL: the default */
     const char *last;             /* span of time */
-    const char *where[OPTIONS_WHERE_MAX]; /* TAG=VALUE */
+    const char *where[OPTIONS_WHERE_MAX + 1]; /* TAG=VALUE, and then NULL */
     size_t where_count;
     const char *influxql;
     const char *database;
@@ -174,6 +174,8 @@ struct options {
     bool replace_range;
     bool update;
     bool dry_run;
+    bool compact;
+    bool history;
     bool undo;
     bool keep_previous;
     bool discard_previous;

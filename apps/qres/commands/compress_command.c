@@ -35,6 +35,7 @@
 #include "output_guard.h"
 #include "output_name.h"
 #include "dataset_select.h"
+#include "dataset_sources.h"
 
 #ifndef QRES_PORTABLE_ONLY
 #include "base_os.h"
@@ -62,15 +63,16 @@ struct task {
     struct progress_bar progress;
     struct json *json;
     struct fault fault;
-    int result;                 /* of writing the temporary file */
-    struct compress_job job;    /* compress */
-    struct pack_counts counts;  /* compress */
-    struct plan_use plan;       /* compress */
-    struct dialect_scope scope; /* compress */
-    enum qres_form origin;      /* decompress */
-    struct qres_prior prior;    /* --prior; or zeroed */
-    struct joined *joined;      /* --join: instead of `path`; or NULL */
-    struct name_table *written; /* the outputs of this run, by file_identity */
+    int result;                  /* of writing the temporary file */
+    struct compress_job job;     /* compress */
+    struct pack_counts counts;   /* compress */
+    struct plan_use plan;        /* compress */
+    struct dialect_scope scope;  /* compress */
+    enum qres_form origin;       /* decompress */
+    struct qres_prior prior;     /* --prior; or zeroed */
+    struct source_memo *sources; /* compress */
+    struct joined *joined;       /* --join: instead of `path`; or NULL */
+    struct name_table *written;  /* the outputs of this run, by file_identity */
     bool is_early;   /* before its turn: `written` and `json` are unavailable */
     bool is_current; /* the existing output has the right content */
     bool is_unchecked;  /* but it may have been written with other options */
@@ -257,6 +259,7 @@ struct task_run {
     struct prior_file prior;
     struct name_table written;
     struct dialect_memo dialects;
+    struct source_memo sources;
     struct plan_history *plans; /* compress, with several files; or NULL */
 };
 
@@ -271,6 +274,7 @@ static void start_task(struct task *task, const struct options *options,
                           .tail = {.fd = -1},
                           .prior = run->prior.prior,
                           .scope.memo = &run->dialects,
+                          .sources = &run->sources,
                           .joined = run->joined,
                           .written = &run->written,
                           .is_early = is_early};
@@ -391,7 +395,9 @@ static enum exit_code for_each(const struct options *options,
         run->plans = plan_history_open();
     }
     dialect_memo_open(&run->dialects);
+    source_memo_open(&run->sources);
     worst = work_list_run(options, run->command, prepare_task, run_task, run);
+    source_memo_close(&run->sources);
     dialect_memo_close(&run->dialects);
     plan_history_close(run->plans);
     name_table_free(&run->written);
@@ -623,40 +629,52 @@ static int choose_reversible_name(struct task *task, const char *suffix,
                           : choose_name(task, suffix, SUFFIX, fault);
 }
 
-static bool has_same_bytes(struct input *a, struct input *b) {
-    struct fault fault = {0};
-    uint8_t bytes[2][4096];
-    size_t got[2];
-
-    do {
-        if (input_read(a, bytes[0], sizeof *bytes, &got[0], &fault) !=
-                QRES_OK ||
-            input_read(b, bytes[1], sizeof *bytes, &got[1], &fault) !=
-                QRES_OK ||
-            got[0] != got[1] || memcmp(bytes[0], bytes[1], got[0]) != 0) {
-            return false;
-        }
-    } while (got[0] != 0);
-    return true;
-}
-
-/* A lossy file cannot be compared with its input, so it is made again. */
-static bool repeats_output(struct task *task) {
+/*
+ * A lossy file cannot be compared with its input, so it is made again, in the
+ * dialect of the file `path`. Without `stamp`, it must equal that file.
+ */
+static bool repeats_output(struct task *task, const char *path,
+                           const struct dataset_stamp *stamp) {
     struct input old = {.fd = -1};
+    struct dataset_stamp stamps[2];
     struct fault fault = {0};
     struct input made;
     bool is_same;
 
     output_close(&task->out);
     task->job.pack.dialect = (struct dialect_source){repeat_dialect, &old};
-    is_same = input_open(&old, task->out_name, &fault) == QRES_OK &&
-              old.can_seek && output_scratch(&task->out, &fault) == QRES_OK &&
+    is_same = input_open(&old, path, &fault) == QRES_OK && old.can_seek &&
+              output_scratch(&task->out, &fault) == QRES_OK &&
               pack_task(task, &fault) == QRES_OK &&
               output_reread(&task->out, &made, &fault) == QRES_OK &&
-              has_same_bytes(&made, &old);
+              version_stamp(&made, &stamps[0], &fault) == QRES_OK &&
+              version_stamp(&old, &stamps[1], &fault) == QRES_OK &&
+              stamps_equal(stamps[0], stamp != NULL ? *stamp : stamps[1]);
     input_close(&old);
     output_close(&task->out);
     return is_same;
+}
+
+/*
+ * An output that a merge has changed or compacted is never written again, not
+ * even with -f, because that would revert the change or double the rows.
+ */
+static int check_changed_output(struct task *task, struct fault *fault) {
+    struct source_record source;
+    int found = sources_find(task->sources, task->out_name, &source);
+
+    if (found <= 0) {
+        return fault_code(fault, found);
+    }
+    task->is_current =
+        source.is_text ? sources_match_text(&source, task->path)
+                       : repeats_output(task, source.holder, &source.digest);
+    fault->is_output = true;
+    return fault_set(fault, QRES_E_EXISTS,
+                     "a merge has %s %.60s, and its input has changed since; "
+                     "add the new rows with `qres append`",
+                     source.is_compacted ? "joined it into" : "changed",
+                     platform_base_name(source.holder));
 }
 
 static bool has_storage_options(const struct options *options) {
@@ -675,7 +693,7 @@ static void check_existing_output(struct task *task) {
 
     task->is_current =
         (bound_is_chosen(&job->choice) || job->imported != NULL) &&
-        repeats_output(task);
+        repeats_output(task, task->out_name, NULL);
     if (task->is_current ||
         dataset_match_source(task->out_name, task->path, options->prior) !=
             DATASET_IDENTICAL) {
@@ -706,6 +724,8 @@ static int compress_one(struct task *task, struct fault *fault) {
         job->imported == NULL) {
         RETURN_IF_ERROR(choose_reversible_name(task, pack_suffix(job), fault));
     }
+    RETURN_IF_ERROR(options->recursive ? check_changed_output(task, fault)
+                                       : QRES_OK);
     result = open_packed(task, fault);
     if (may_be_current(task)) {
         check_existing_output(task);

@@ -80,7 +80,11 @@ static struct merge_request begin_merging(struct merging *task,
                  .stop = options->to,
                  .partitioning = options->partitions,
                  .key = options->key,
-                 .updates = options->update || options->key != NULL,
+                 .updates = options->update ||
+                            (options->key != NULL && !options->replace_range &&
+                             !options->delete_range),
+                 .where = options->where_count != 0 ? options->where : NULL,
+                 .compacts = options->compact,
                  .deletion = &task->deletion,
                  .is_dry_run = options->dry_run,
                  .undo = options->undo               ? QRES_UNDO_RESTORE
@@ -100,7 +104,6 @@ static struct merge_request begin_merging(struct merging *task,
                     .hints = &options->hints},
         .group_rows = options->group,
         .on_temporary = interrupt_add,
-        .is_interactive = platform_is_terminal(PLATFORM_STDERR),
         .is_command = true};
 
     *task = (struct merging){.is_quiet = options->quiet && !options->dry_run,
@@ -199,7 +202,7 @@ static void print_merge_summary(const char *name, const struct options *options,
     if (options->unique) {
         print_merge_count("; removed", merged->duplicate_rows, "duplicate");
     }
-    if (is_directory) {
+    if (is_directory || merged->changed_files != 1) {
         print_merge_count("; changed", merged->changed_files, "file");
     }
     visible_print(stderr, "\n");
@@ -210,14 +213,12 @@ static void print_merge_summary(const char *name, const struct options *options,
     }
 }
 
-/* A released form must not keep deleted rows unnoticed, even with --quiet. */
 static void report_merge(const struct options *options,
                          const struct qres_merged *merged,
                          const struct merging *task) {
     const char *name =
         options->output != NULL ? options->output : options->operands[0];
     bool is_directory = task->is_directory;
-    char quote[2] = "";
 
     if (options->json) {
         print_merge_json(name, merged, task, options->dry_run);
@@ -225,17 +226,10 @@ static void report_merge(const struct options *options,
         print_merge_summary(name, options, merged, &task->deletion,
                             is_directory);
     }
-    if (strpbrk(name, " \t&;()<>|*?[$#") != NULL) {
-        quote[0] = platform_shell_quote();
-    }
-    if (merged->keeps_previous != 0 &&
-        (!(options->quiet || options->json) ||
-         !(options->keep_previous || is_directory))) {
-        say("%s: kept the previous version in .qres-undo; restore it with "
-            "`qres "
-            "merge %s%s%s --undo`, or erase it for good with "
-            "--discard-previous",
-            name, quote, name, quote);
+    if (merged->keeps_previous != 0 && !options->quiet && !options->json) {
+        say("%s: --undo reverts this change; the previous rows stay in "
+            ".qres-undo for seven days, or until --discard-previous",
+            name);
     }
 }
 
@@ -252,6 +246,9 @@ enum exit_code run_merge(const struct options *options) {
         1) {
         return say_usage("merge", "--undo, --keep-previous and "
                                   "--discard-previous exclude each other");
+    }
+    if (options->history) {
+        return history_print(options);
     }
     request = begin_merging(&task, options, options->operand_count);
     task.has_report = options->json;

@@ -31,4 +31,7 @@ enum exit_code merging_open(struct merging *task, const struct options *options,
                             size_t operand_count,
                             const struct batch_schema *retyped);
 
+/* history_report.c: `qres merge --history`. */
+enum exit_code history_print(const struct options *options);
+
 #endif

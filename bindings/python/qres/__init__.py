@@ -32,7 +32,7 @@ from .errors import (
 )
 from .fields import Field
 from .flower_training import FlowerResult, FlowerStep, train_flower
-from .merging import Merged, merge
+from .merging import Change, Merged, history, merge
 from .polars_scan import scan_polars
 from .swarm_client import Swarm
 from .swarm_results import SwarmEvaluation, SwarmHistoryEntry, SwarmModel, SwarmPolicy
@@ -49,13 +49,13 @@ compress_adaptive = compress
 decompress_adaptive = decompress
 
 __all__ = [
-    "Anomalies", "Anomaly", "AnomalyEvent", "ClassSums", "ColumnError", "Converted",
-    "DataError", "Event", "Field", "FileError", "FileTakenError", "FlowerResult",
-    "FlowerStep", "Merged", "MissingFileError", "Notice", "QresError", "Rows",
-    "SpaceError", "Swarm", "SwarmAccessError", "SwarmConnectionError",
+    "Anomalies", "Anomaly", "AnomalyEvent", "Change", "ClassSums", "ColumnError",
+    "Converted", "DataError", "Event", "Field", "FileError", "FileTakenError",
+    "FlowerResult", "FlowerStep", "Merged", "MissingFileError", "Notice", "QresError",
+    "Rows", "SpaceError", "Swarm", "SwarmAccessError", "SwarmConnectionError",
     "SwarmEvaluation", "SwarmHistoryEntry", "SwarmModel", "SwarmPolicy",
     "SwarmTimeoutError", "Table", "UsageError", "Watched", "anomalies", "append",
     "class_sums", "compress", "compress_adaptive", "connect_duckdb", "convert",
-    "decompress", "decompress_adaptive", "duckdb_extension", "load_weights", "merge",
-    "open", "read_dask", "save_weights", "scan_polars", "sink_polars", "to_qres",
-    "train_flower", "watch", "write"]
+    "decompress", "decompress_adaptive", "duckdb_extension", "history", "load_weights",
+    "merge", "open", "read_dask", "save_weights", "scan_polars", "sink_polars",
+    "to_qres", "train_flower", "watch", "write"]

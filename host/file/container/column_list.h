@@ -19,6 +19,8 @@ struct column_list {
     const void *table;
 };
 
+/* Consumes one item. Returns its column, or UINT32_MAX and consumes nothing. */
+uint32_t column_list_next(struct column_list *list);
 /* Fills `chosen` [column_count]. Unknown and repeated columns are errors. */
 int column_list_parse(struct column_list list, const char *option,
                       uint32_t *chosen, uint32_t *count, struct fault *fault);

@@ -18,8 +18,6 @@ struct input;
 
 /* ==== Chunks (chunks.c) =================================================== */
 
-/* Whether the payload of the chunk begins with a tag of at most 8 bytes. */
-bool chunk_has_tag(const struct input *in, uint64_t offset, const char *tag);
 /*
  * Whether whole groups stand behind an offset where no chunk begins: a cut
  * chunk is the last of its file, so that is damage.
@@ -41,11 +39,6 @@ void file_reader_lend_cells(struct file_reader *reader, int64_t *cells,
                             size_t stride);
 
 const char *chunk_name(unsigned type);
-
-/* ==== Column list (column_list.c) ========================================= */
-
-/* Consumes one item. Returns its column, or UINT32_MAX and consumes nothing. */
-uint32_t column_list_next(struct column_list *list);
 
 /* ==== Column types (column_types.c) ======================================= */
 

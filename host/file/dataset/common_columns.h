@@ -29,17 +29,10 @@ int category_order_find(const uint32_t *lists, size_t size, uint32_t count,
 
 /* ---- frame_note.c ------------------------------------------------------- */
 
-/* Larger values of an unnamed index may be Unix times or identifiers. */
-#define FRAME_ROW_NUMBER_MAX 631152000
-
 /* The field that was an unnamed integer index of pandas; or COLUMN_NONE. */
 uint32_t frame_note_row_numbers(const struct qres_file *file);
-/*
- * Whether omitting that field loses more than the positions of the rows, in the
- * file or in a table where it starts at `first_row`. Decodes the field in the
- * first and the last row group.
- */
-bool frame_note_loses_index(const struct qres_file *file, uint64_t first_row);
+/* Whether that field is a RangeIndex, which is not data. Decodes the field. */
+bool frame_note_has_range(const struct qres_file *file);
 /* Whether a note describes the categories of a column by their positions. */
 bool frame_note_has_labels(const char *note, uint32_t column);
 /*

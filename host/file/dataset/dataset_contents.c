@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "dataset_sources.h"
 #include "file_dataset_private.h"
 #include "number_text.h"
 #include "output_name.h"
@@ -168,16 +169,22 @@ static bool covers_rows(const struct qres_file *file, struct qres_input copy) {
 
 /*
  * A file that was written after the copy has been corrected, and a lossy one
- * has rounded its values. Only a kept version explains that it lacks rows.
+ * has rounded its values. Only a change that it records, or a kept version,
+ * explains that it lacks rows.
  */
 static bool explains_difference(const struct qres_file *file, bool is_newer,
                                 struct qres_input copy) {
-    const char *name = platform_base_name(file->name);
-    const char *versions =
-        STATE_PATH("%.*s" UNDO_DIRECTORY "/%s~", (int)(name - file->name),
-                   file->name, name);
+    char versions[STATE_PATH_SIZE];
+    struct source_record source;
 
-    return is_newer ? platform_exists(versions) || covers_rows(file, copy)
+    if (files_is_local(file) && dataset_is_local(&copy) &&
+        sources_find(NULL, file->name, &source) == 1 &&
+        (source.is_text ? sources_match_text(&source, copy.path) : is_newer)) {
+        return true;
+    }
+    return is_newer ? platform_exists(
+                          dataset_locate_versions(versions, file->name)) ||
+                          covers_rows(file, copy)
                     : dataset_is_lossy(file) && covers_rows(file, copy);
 }
 
@@ -208,10 +215,11 @@ enum dataset_match dataset_match_copy(struct qres_input kept,
     }
     match = match_bytes(file, copy);
     /* The rows that continue a newer file may have been deleted from it. */
-    if (match == DATASET_DIFFERENT ||
-        (match == DATASET_CONTINUED && is_newer)) {
-        match = explains_difference(file, is_newer, copy) ? DATASET_PREFIX
-                                                          : DATASET_DIFFERENT;
+    if ((match == DATASET_DIFFERENT || match == DATASET_CONTINUED) &&
+        explains_difference(file, is_newer, copy)) {
+        match = DATASET_PREFIX;
+    } else if (match == DATASET_CONTINUED && is_newer) {
+        match = DATASET_DIFFERENT;
     }
     qres_file_close(file);
     return match;

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "directories.h"
 #include "file_dataset_private.h"
 #include "files_row_time.h"
 #include "file_wal.h"
@@ -22,6 +23,9 @@
 /* Small files are read once and kept, in this fraction of memory_max. */
 #define DATASET_CACHE_SHARE 16
 #define SMALL_FILE_SIZE_MAX 131072
+#define OPEN_ATTEMPTS_MAX   10
+#define CHANGED_REFUSAL                                                        \
+    "the file has changed since the table was opened; open the table again"
 
 /* The state while the files of a dataset are examined. */
 struct dataset_loader {
@@ -102,10 +106,25 @@ static int refuse_path(void *context, const char *path) {
     return 1;
 }
 
-/* A scan has no `loader`. The caller closes the file, also after an error. */
+/* The working directory may have changed since the dataset was opened. */
+static char *locate_file(char out[STATE_PATH_SIZE],
+                         const struct qres_dataset *dataset,
+                         const struct dataset_file *own, bool is_later) {
+    return is_later && dataset_is_local(&own->input) &&
+                   platform_root_size(own->path) == 0 &&
+                   dataset->directory[0] != '\0'
+               ? state_path(out, "%s/%s", dataset->directory, own->path)
+               : state_path(out, "%s", own->path);
+}
+
+/*
+ * Opens the file, or the previous version `kept` of it unless that is NULL. A
+ * scan has no `loader`. The caller closes the file, also after an error.
+ */
 static struct qres_file *open_dataset_file(const struct qres_dataset *dataset,
                                            const struct dataset_file *own,
                                            const struct dataset_loader *loader,
+                                           const char *kept,
                                            struct fault *fault) {
     static const struct header_cache none;
     const struct files_access access = {
@@ -117,11 +136,10 @@ static struct qres_file *open_dataset_file(const struct qres_dataset *dataset,
         own->is_listed || !dataset->is_confined ? &dataset->self->dialects
                                                 : NULL};
     struct qres_options options = dataset->reporter.options;
-    char absolute[2 * DATASET_PATH_SIZE];
+    char path[STATE_PATH_SIZE];
     /* Only opening may call `authorize`; the memo keeps its answers. */
     int (*later)(void *, const char *) =
         dataset->is_confined ? refuse_path : NULL;
-    const char *path = own->path;
     struct qres_file *file;
 
     options.bytes = own->input.bytes;
@@ -130,21 +148,59 @@ static struct qres_file *open_dataset_file(const struct qres_dataset *dataset,
     if (loader == NULL || loader->is_muted) {
         dataset_mute(&options);
     }
-    /* The working directory may have changed since the dataset was opened. */
-    if ((loader == NULL || dataset->is_reopened) &&
-        dataset_is_local(&own->input) && platform_root_size(path) == 0 &&
-        dataset->directory[0] != '\0') {
-        (void)snprintf(absolute, sizeof absolute, "%s/%s", dataset->directory,
-                       path);
-        path = absolute;
+    (void)locate_file(path, dataset, own,
+                      loader == NULL || dataset->is_reopened);
+    file =
+        files_open_member(kept != NULL ? kept : path, &options, &access, fault);
+    if (fault->result == QRES_OK && kept != NULL && file->scope.path != NULL) {
+        /* The directory of the file itself decides the dialect. */
+        file->scope.path = file->absolute_path = strdup(path);
+        (void)(file->scope.path != NULL || fault_memory(fault));
     }
-    file = files_open_member(path, &options, &access, fault);
     if (fault->result == QRES_OK) {
         file->scope.context = options.context;
         file->scope.authorize =
             loader != NULL ? loader->plan->authorize : later;
         (void)files_know(file, fault);
         file->scope.authorize = later;
+    }
+    return file;
+}
+
+/* Opens the version that a file had when the dataset was first opened. */
+static struct qres_file *open_stamped_file(const struct qres_dataset *dataset,
+                                           const struct dataset_file *own,
+                                           const struct dataset_loader *loader,
+                                           struct dataset_stamp stamp,
+                                           struct fault *fault) {
+    struct qres_file *file =
+        open_dataset_file(dataset, own, loader, NULL, fault);
+    bool is_found = fault->result == QRES_OK && dataset_has_stamp(file, stamp);
+    char versions[STATE_PATH_SIZE];
+    char path[STATE_PATH_SIZE];
+    struct dir_list list = {0};
+
+    if (!is_found && dataset_is_local(&own->input)) {
+        (void)dir_list_open(
+            &list, dataset_locate_versions(
+                       versions, locate_file(path, dataset, own, true)));
+    }
+    for (size_t i = list.names.count; !is_found && i-- != 0;) {
+        struct fault ignored = {0};
+        struct qres_file *kept = open_dataset_file(
+            dataset, own, loader,
+            STATE_PATH("%s/%s", versions, list.names.items[i]), &ignored);
+
+        is_found = ignored.result == QRES_OK && dataset_has_stamp(kept, stamp);
+        qres_file_close(is_found ? file : kept);
+        if (is_found) {
+            file = kept;
+            *fault = ignored;
+        }
+    }
+    dir_list_close(&list);
+    if (!is_found) {
+        (void)fault_set(fault, QRES_E_DATA, CHANGED_REFUSAL);
     }
     return file;
 }
@@ -158,16 +214,13 @@ static int reopen_dataset_file(const void *context, uint64_t index,
         *file = files_share(own->open);
         return QRES_OK;
     }
-    *file = open_dataset_file(dataset, own, NULL, fault);
+    *file = open_stamped_file(dataset, own, NULL, own->stamp, fault);
     RETURN_IF_ERROR(fault->result);
     if (checksum_names(*file, own->field_count) != own->names_checksum) {
         return fault_set(fault, QRES_E_DATA,
                          "the file has other columns than when it was opened; "
                          "open it again");
     }
-    RETURN_IF_ERROR(dataset_check_stamp(
-        *file, own->stamp, own,
-        dataset_member_at(dataset, (size_t)index).row_count, fault));
     dataset_schema_apply(&dataset->schema, &own->columns, *file);
     return QRES_OK;
 }
@@ -352,14 +405,7 @@ static int restore_dataset_file(struct dataset_loader *loader, size_t index) {
     if (count < member->row_count ||
         checksum_names(file->open, member->field_count) !=
             member->names_checksum) {
-        return fault_set(loader->fault, QRES_E_DATA,
-                         "the file has changed since the table was opened; "
-                         "open the table again");
-    }
-    /* Nothing shows whether a rewrite has appended or inserted the rows. */
-    if (count > member->row_count) {
-        RETURN_IF_ERROR(dataset_check_stamp(file->open, member->stamp, NULL, 0,
-                                            loader->fault));
+        return fault_set(loader->fault, QRES_E_DATA, CHANGED_REFUSAL);
     }
     dataset->info.row_count -= count - member->row_count;
     for (count -= member->row_count; count != 0;) {
@@ -475,34 +521,27 @@ static int examine_files(struct dataset_loader *loader) {
     const struct progress progress = {options->progress, options->context};
     struct fault *fault = loader->fault;
 
-    for (size_t i = 0; i < dataset->files.count;) {
+    for (size_t i = 0; i < dataset->files.count; i++) {
         struct dataset_file *file = &dataset->files.items[i];
 
         dataset->reporter.blamed = file->path;
         RETURN_IF_ERROR(
             progress_tell(&progress, i, dataset->files.count, fault));
-        file->open = open_dataset_file(dataset, file, loader, fault);
-        if (fault->result == QRES_OK) {
-            RETURN_IF_ERROR(examine_file(loader, i++));
-        } else if (file->is_listed && dataset_is_local(&file->input) &&
-                   recorded_is_absent(file->path)) {
-            /* A recorder has deleted it since it was listed. */
-            memset(fault, 0, sizeof *fault);
-            file->is_dropped = true;
-            (void)dataset_drop_files(dataset);
-        } else {
+        file->open =
+            loader->members != NULL
+                ? open_stamped_file(dataset, file, loader,
+                                    loader->members[i].stamp, fault)
+                : open_dataset_file(dataset, file, loader, NULL, fault);
+        if (fault->result != QRES_OK) {
             if (file->open != NULL && file->open->blamed != NULL) {
                 dataset->reporter.blamed = file->open->blamed;
             }
             return fault->result;
         }
+        RETURN_IF_ERROR(examine_file(loader, i));
     }
     dataset->reporter.blamed = NULL;
-    return dataset->files.count != 0
-               ? QRES_OK
-               : fault_set(fault, QRES_E_FOUND,
-                           "all matching files were deleted before they could "
-                           "be opened");
+    return QRES_OK;
 }
 
 /* Each declared type must apply to some file, to reveal a misspelt name. */
@@ -798,18 +837,13 @@ static int list_dataset(struct qres_dataset *dataset,
                                           : QRES_E_MEMORY;
 }
 
-static int make_dataset(struct qres_dataset **dataset,
-                        const struct qres_dataset_plan *plan,
-                        const struct qres_options *options,
-                        const struct dataset_preset *preset, bool only_lists,
-                        struct qres_error *error) {
+/* NULL without memory. */
+static struct qres_dataset *
+allocate_dataset(const struct qres_options *options) {
     struct qres_dataset *made = calloc(1, sizeof *made);
-    struct files_locale locale;
-    struct fault fault = {0};
-    int result;
 
     if (made == NULL) {
-        return files_fail_early(options, error);
+        return NULL;
     }
     atomic_init(&made->users, 1);
     dialect_memo_open(&made->dialects);
@@ -819,14 +853,46 @@ static int make_dataset(struct qres_dataset **dataset,
     if (options != NULL) {
         made->reporter.options = *options;
     }
-    files_enter(&locale);
-    result = list_dataset(made, plan, preset, &fault);
-    if (result == QRES_OK) {
-        result = only_lists ? check_skipped_files(made, false, &fault)
-                            : load_dataset(made, plan, preset, &fault);
+    return made;
+}
+
+static int make_dataset(struct qres_dataset **dataset,
+                        const struct qres_dataset_plan *plan,
+                        const struct qres_options *options,
+                        const struct dataset_preset *preset, bool only_lists,
+                        struct qres_error *error) {
+    struct qres_dataset *made = NULL;
+    struct files_locale locale;
+    struct fault fault = {0};
+    size_t new_files = 0;
+    bool is_torn = true;
+
+    for (unsigned i = 0; is_torn && i < OPEN_ATTEMPTS_MAX; i++) {
+        qres_dataset_close(made);
+        made = allocate_dataset(options);
+        if (made == NULL) {
+            return files_fail_early(options, error);
+        }
+        fault = (struct fault){0};
+        files_enter(&locale);
+        if (fault_code(&fault, list_dataset(made, plan, preset, &fault)) ==
+            QRES_OK) {
+            (void)fault_code(
+                &fault, only_lists ? check_skipped_files(made, false, &fault)
+                                   : load_dataset(made, plan, preset, &fault));
+        }
+        files_leave(&locale);
+        is_torn =
+            fault.result != QRES_E_CANCEL && dataset_is_torn(made, &new_files);
     }
-    files_leave(&locale);
-    if (fault_code(&fault, result) != QRES_OK) {
+    if (is_torn) {
+        (void)fault_set(
+            &fault, QRES_E_IO,
+            "files were replaced during each of %d attempts to "
+            "open them; retry when the directory changes less often",
+            OPEN_ATTEMPTS_MAX);
+    }
+    if (fault.result != QRES_OK) {
         (void)files_fail_at(&made->reporter, &fault, error);
         qres_dataset_close(made);
         return fault.result;
@@ -920,6 +986,8 @@ void qres_dataset_close(struct qres_dataset *dataset) {
     ARRAY_FREE(&dataset->skipped);
     ARRAY_FREE(&dataset->refusals);
     string_array_free(&dataset->copies);
+    string_array_free(&dataset->identified);
+    ARRAY_FREE(&dataset->identities);
     free(dataset->reporter.name);
     dataset_schema_free(&dataset->schema);
     dialect_memo_close(&dataset->dialects);

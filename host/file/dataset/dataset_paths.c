@@ -630,5 +630,5 @@ int dataset_list(struct qres_dataset *dataset,
         (void)dataset_drop_files(dataset);
     }
     RETURN_IF_ERROR(check_segments(dataset, fault));
-    return dataset_check_journals(dataset, fault);
+    return dataset_begin_snapshot(dataset, fault);
 }

@@ -5,10 +5,9 @@
  */
 #include "file_dataset_private.h"
 
-#include <math.h>
 #include <string.h>
 
-#include "files_rows.h"
+#include "dataset_sources.h"
 #include "qres/hash.h"
 
 static struct qres_query to_scan_query(const struct qres_selection *selection) {
@@ -198,166 +197,11 @@ struct dataset_stamp dataset_stamp_of(const struct qres_file *file) {
                         status.kind == PLATFORM_REGULAR ? status.size : 0);
 }
 
-static bool covers_statistics(const struct qres_statistics *all,
-                              const struct qres_statistics *part) {
-    return all->may_have_nulls >= part->may_have_nulls &&
-           all->may_have_nan >= part->may_have_nan &&
-           all->may_have_values >= part->may_have_values &&
-           (!all->has_bounds || !part->may_have_values ||
-            (part->has_bounds && scalar_compare(&all->min, &part->min) <= 0 &&
-             scalar_compare(&all->max, &part->max) >= 0));
-}
-
-/* The statistics of a decoded column as `type`; unknown if it does not fit. */
-static struct qres_statistics measure_decoded(struct qres_rows *rows,
-                                              uint32_t column,
-                                              const struct batch_type *type) {
-    const struct batch_view view = {
-        batch_type_of(&rows->fields[column], &rows->types[column]),
-        &rows->columns.cells[column], (size_t)rows->count};
-    struct qres_statistics found = {0};
-    struct batch_column cast = {0};
-    struct qres_cells cells;
-    size_t misfit;
-    bool fits = batch_column_reset(&cast, type->kind) == QRES_OK &&
-                batch_cast(&view, type, &cast, &misfit) == QRES_OK &&
-                batch_column_lend(&cast, view.count, &cells) == QRES_OK;
-
-    for (size_t i = 0; fits && i < view.count; i++) {
-        const struct series_value value = batch_value_at(type, &cells, i);
-        struct qres_scalar scalar = {.kind = type->kind};
-
-        if (value.type == SERIES_NULL) {
-            found.may_have_nulls = 1;
-        } else if (value.type == SERIES_STRING) {
-            found.may_have_values = 1;
-        } else if (value.type == SERIES_FLOAT && isnan(value.real)) {
-            found.may_have_nan = 1;
-        } else {
-            scalar.real = value.type == SERIES_FLOAT ? value.real : 0;
-            scalar.integer = value.integer;
-            statistics_add(&found, scalar);
-        }
-    }
-    batch_column_free(&cast);
-    return fits ? found : statistics_unknown();
-}
-
-static bool decode_part(struct qres_rows *rows,
-                        const struct qres_row_group *part,
-                        struct fault *fault) {
-    return files_rows_decode(rows, part, fault) == QRES_OK &&
-           batch_columns_lend(&rows->columns, (size_t)rows->count) == QRES_OK;
-}
-
-/* Decodes the rows only if the index leaves the answer open. */
-static bool fits_summaries(struct qres_rows *rows,
-                           const struct qres_row_group *part,
-                           const struct dataset_file *known,
-                           struct fault *fault) {
-    bool is_decoded = false;
-
-    for (uint32_t i = 0; i < known->field_count; i++) {
-        const struct column_summary *old = &known->summaries[i];
-        const struct batch_type type =
-            batch_type_of(&rows->fields[i], &rows->types[i]);
-        struct qres_statistics now;
-
-        if (files_rows_statistics(rows, i, part, &now, fault) != QRES_OK) {
-            return false;
-        }
-        if (batch_cast_keeps_scalars(&type, &old->type) &&
-            covers_statistics(&old->statistics, &now)) {
-            continue;
-        }
-        if (!is_decoded && !decode_part(rows, part, fault)) {
-            return false;
-        }
-        is_decoded = true;
-        now = measure_decoded(rows, i, &old->type);
-        if (!covers_statistics(&old->statistics, &now)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* A timestamp column whose old bounds are known; or COLUMN_NONE. */
-static uint32_t find_summarized_time(const struct qres_file *file,
-                                     const struct dataset_file *known) {
-    for (uint32_t i = 0; known->summaries != NULL && i < known->field_count;
-         i++) {
-        if (known->summaries[i].statistics.has_bounds &&
-            (time_key_has(&file->printer.typed_times.key, i) ||
-             time_key_has(&file->printer.times.key, i))) {
-            return i;
-        }
-    }
-    return COLUMN_NONE;
-}
-
-/* Inserted rows would push the latest known timestamp out of these rows. */
-static bool reaches_known_end(struct qres_rows *rows,
-                              const struct qres_row_group *part,
-                              const struct dataset_file *known,
-                              struct fault *fault) {
-    uint32_t time = find_summarized_time(rows->file, known);
-    struct qres_statistics now;
-
-    if (time == COLUMN_NONE) {
-        return true; /* without timestamps, a merge only appends */
-    }
-    if (!decode_part(rows, part, fault)) {
-        return false;
-    }
-    now = measure_decoded(rows, time, &known->summaries[time].type);
-    return now.has_bounds &&
-           scalar_compare(&now.max, &known->summaries[time].statistics.max) ==
-               0;
-}
-
-/* Repacking, new columns and finer decimals all keep the rows. */
-static bool keeps_statistics(const struct qres_file *file,
-                             const struct dataset_file *known,
-                             uint64_t row_count, struct fault *fault) {
-    const struct group_index *index = &file->printer.index;
-    struct qres_rows *rows = NULL;
-    bool keeps = !file->is_foreign && file->info.row_count >= row_count &&
-                 files_rows_open(file, NULL, false, &rows, fault) == QRES_OK &&
-                 files_directory(file, &rows->job.directory, fault) == QRES_OK;
-
-    for (size_t i = 0; keeps && i < index->places.count &&
-                       index->places.items[i].first_row < row_count;
-         i++) {
-        struct qres_row_group part = {0, index->places.items[i].first_row,
-                                      index->places.items[i].group.row_count};
-
-        if (part.row_count > row_count - part.first_row) {
-            part.row_count = row_count - part.first_row;
-            keeps = reaches_known_end(rows, &part, known, fault);
-        }
-        keeps = keeps && (part.row_count == 0 || known->summaries == NULL ||
-                          fits_summaries(rows, &part, known, fault));
-    }
-    qres_rows_close(rows);
-    return keeps;
-}
-
-int dataset_check_stamp(const struct qres_file *file,
-                        struct dataset_stamp stamp,
-                        const struct dataset_file *known, uint64_t row_count,
-                        struct fault *fault) {
-    struct dataset_stamp now = stamp_prefix(file, stamp.size);
-
+bool dataset_has_stamp(const struct qres_file *file,
+                       struct dataset_stamp stamp) {
     /* A recorder recompresses its daily files without changing their rows. */
-    return (now.size == stamp.size && now.checksum == stamp.checksum) ||
-                   dataset_stream_size(file->name) != 0 ||
-                   (known != NULL &&
-                    keeps_statistics(file, known, row_count, fault))
-               ? QRES_OK
-               : fault_set(fault, QRES_E_DATA,
-                           "the file has changed since the table was opened; "
-                           "open the table again");
+    return stamps_equal(stamp_prefix(file, stamp.size), stamp) ||
+           dataset_stream_size(file->name) != 0;
 }
 
 /* ---- row groups --------------------------------------------------------- */

@@ -661,8 +661,7 @@ int dataset_schema_add(struct dataset_schema *schema,
         if (i == numbers &&
             column_union_find(&schema->names, qres_cell_of(name),
                               NAMES_EXACT) == COLUMN_NONE &&
-            (schema->is_fixed ||
-             !frame_note_loses_index(file, schema->row_count))) {
+            (schema->is_fixed || frame_note_has_range(file))) {
             continue;
         }
         RETURN_IF_ERROR(match_column(schema, name, is_alone, &at));

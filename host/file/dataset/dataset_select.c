@@ -11,6 +11,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "dataset_sources.h"
 #include "directories.h"
 #include "qres-files.h"
 #include "dataset_select.h"
@@ -562,13 +563,37 @@ static int choose_copy(struct qres_dataset *dataset, struct dataset_file **kept,
     return string_array_add(&dataset->copies, copy->path);
 }
 
+/* Drops a text whose .qres file has become part of a compacted one. */
+static int drop_if_compacted(struct qres_dataset *dataset,
+                             struct source_memo *memo,
+                             const struct listed_entry *entry) {
+    struct dataset_file *file = &dataset->files.items[entry->index];
+    struct source_record source;
+    int found;
+
+    if (entry->rank == RANK_QRES || !file->is_listed ||
+        !dataset_is_local(&file->input)) {
+        return QRES_OK;
+    }
+    found = sources_find(
+        memo, STATE_PATH("%.*s.qres", (int)entry->stem_size, file->path),
+        &source);
+    file->is_dropped = found == 1 && source.is_compacted &&
+                       sources_match_text(&source, file->path);
+    RETURN_IF_ERROR(found < 0 ? found : QRES_OK);
+    return file->is_dropped ? string_array_add(&dataset->copies, file->path)
+                            : QRES_OK;
+}
+
 int dataset_select(struct qres_dataset *dataset, size_t first,
                    enum dataset_origin origin, struct fault *fault) {
     struct entry_array entries = {0};
     const struct listed_entry *leader = NULL;
     struct dataset_file *kept = NULL;
+    struct source_memo memo;
     int result = collect_entries(dataset, first, origin, &entries);
 
+    source_memo_open(&memo);
     ARRAY_SORT(&entries, compare_listed_entries);
     for (size_t i = 0; result == QRES_OK && i < entries.count; i++) {
         const struct listed_entry *entry = &entries.items[i];
@@ -577,6 +602,9 @@ int dataset_select(struct qres_dataset *dataset, size_t first,
         if (leader == NULL || compare_stems(leader, entry) != 0) {
             leader = entry;
             kept = file;
+            result = origin >= DATASET_DIRECTORY
+                         ? drop_if_compacted(dataset, &memo, entry)
+                         : QRES_OK;
         } else if (entry->rank == leader->rank || kept->is_skipped) {
             continue;
         } else if (entry->rank == RANK_FOREIGN) {
@@ -585,6 +613,7 @@ int dataset_select(struct qres_dataset *dataset, size_t first,
             result = choose_copy(dataset, &kept, file, fault);
         }
     }
+    source_memo_close(&memo);
     ARRAY_FREE(&entries);
     return result;
 }

@@ -11,6 +11,7 @@
 
 #define UNDO_DIRECTORY ".qres-undo"
 #define JOURNAL_NAME   UNDO_DIRECTORY "/journal"
+#define JOURNAL_LOCK   UNDO_DIRECTORY "/lock"
 #define JOURNAL_REFUSAL                                                        \
     "a merge is running or was interrupted, so only some files may be "        \
     "changed; wait for that merge, or repeat it"

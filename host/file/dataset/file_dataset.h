@@ -183,7 +183,10 @@ struct qres_dataset {
     /* The timestamp columns of the first file, and of one that differs. */
     char time_names[2][128];
     char other_time_path[60];
-    bool is_reopened;                  /* with a preset */
+    struct u64_array identities;    /* see dataset_begin_snapshot */
+    struct string_array identified; /* their paths */
+    bool was_changing; /* a merge has finished since the files were listed */
+    bool is_reopened;  /* with a preset */
     char directory[DATASET_PATH_SIZE]; /* current when it was opened, or "" */
     char root[DATASET_PATH_SIZE];      /* common to all inputs and files */
     ARRAY(struct dataset_file) files;
@@ -365,10 +368,8 @@ struct merge_request {
     const char *note; /* of a typed table; NULL keeps that of the file */
     /* Receives the name of the temporary file; or NULL. */
     void (*on_temporary)(const char *path);
-    bool adds_index;  /* the unnamed one of a further input becomes a column */
-    bool encodes_all; /* no row group is copied */
-    bool is_interactive; /* QRES_UNDO_DEFAULT keeps a version if rows go */
-    bool is_command;     /* `qres merge`, which says how to undo */
+    bool encodes_all;                /* no row group is copied */
+    bool is_command;                 /* `qres merge`, which says how to undo */
     const struct merge_share *share; /* in a change to a directory; or NULL */
 };
 

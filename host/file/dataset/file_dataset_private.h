@@ -13,6 +13,7 @@
 #include "file_wal.h"
 #include "packer.h"
 #include "row_queue.h"
+#include "state_file.h"
 
 /* ==== Dataset reader (dataset_reader.c) =================================== */
 
@@ -24,14 +25,9 @@ uint32_t dataset_checksum_layout(const struct qres_file *file);
 
 /* Identifies the rows of a file, in a way that appends do not affect. */
 struct dataset_stamp dataset_stamp_of(const struct qres_file *file);
-/*
- * QRES_E_DATA if the file has been rewritten since the stamp was taken. With
- * `known`, a rewrite passes if the old statistics hold for `row_count` rows.
- */
-int dataset_check_stamp(const struct qres_file *file,
-                        struct dataset_stamp stamp,
-                        const struct dataset_file *known, uint64_t row_count,
-                        struct fault *fault);
+/* False if the file has been rewritten since the stamp was taken. */
+bool dataset_has_stamp(const struct qres_file *file,
+                       struct dataset_stamp stamp);
 
 /* ==== Dataset ============================================================= */
 
@@ -63,15 +59,32 @@ int dataset_list_directories(const char *root, struct string_array *found,
 /* The file, directory or pattern that an input stands for. */
 const char *dataset_place(const struct qres_input *input);
 
-/* ---- dataset_journals.c ------------------------------------------------- */
+/* ---- dataset_snapshot.c ------------------------------------------------- */
 
+/* The name of the file that a merge creates in a new partition. */
+#define NEW_FILE_NAME "part-0.qres"
+
+/* The path with a final '/', allocated; NULL unless it is a directory. */
+char *dataset_directory_root(const char *path);
+/* The directory with the previous versions of a file. Returns `out`. */
+char *dataset_locate_versions(char out[STATE_PATH_SIZE], const char *path);
+/* A number that changes if the file is replaced, but not if it grows; or 0. */
+uint64_t dataset_identify(const char *path);
 /* Adds the directories that contain a path, each with a final '/'. */
 int dataset_list_ancestors(const char *path, struct string_array *found);
 /* Whether `root` has this entry, and it applies to a file with status `own`. */
 bool dataset_has_leftover(const char *root, const char *name,
                           const struct platform_status *own);
-/* Fails if a change to some of the dataset's files is unfinished. */
-int dataset_check_journals(struct qres_dataset *dataset, struct fault *fault);
+/*
+ * Call it after listing. Waits for a running change to the dataset's files, and
+ * fails if one was interrupted.
+ */
+int dataset_begin_snapshot(struct qres_dataset *dataset, struct fault *fault);
+/*
+ * Whether the files that were opened since may belong to different versions.
+ * `new_files` is 0 at first, and must be kept for further attempts.
+ */
+bool dataset_is_torn(const struct qres_dataset *dataset, size_t *new_files);
 
 /* ---- dataset_schema.c --------------------------------------------------- */
 

@@ -54,52 +54,47 @@ uint32_t frame_note_row_numbers(const struct qres_file *file) {
                : COLUMN_NONE;
 }
 
-static bool counts_rows_from(struct qres_rows *rows,
-                             const struct group_place *place, uint64_t start) {
+static bool follows_range(struct qres_rows *rows,
+                          const struct group_place *place, uint64_t start,
+                          uint64_t step) {
     const struct qres_row_group part = {0, place->first_row,
                                         place->group.row_count};
-    bool counts =
+    bool follows =
         files_rows_decode(rows, &part, &(struct fault){0}) == QRES_OK &&
         batch_columns_lend(&rows->columns, (size_t)rows->count) == QRES_OK;
 
-    for (size_t i = 0; counts && i < rows->count; i++) {
+    for (size_t i = 0; follows && i < rows->count; i++) {
         const uint64_t *values = rows->columns.cells->values;
 
-        counts = !batch_is_present(rows->columns.cells, i) ||
-                 values[i] == start + part.first_row + i;
+        follows = !batch_is_present(rows->columns.cells, i) ||
+                  values[i] == start + step * (part.first_row + i);
     }
-    return counts;
+    return follows;
 }
 
-/* The start of a RangeIndex; or 0. */
-static uint64_t find_range_start(const char *note) {
-    const char *range = json_member(
-        find_frame_pair(find_frame_member(note, "traits"), 0), "range");
-
-    return range != NULL && range[0] == '[' ? strtoull(range + 1, NULL, 10) : 0;
-}
-
-bool frame_note_loses_index(const struct qres_file *file, uint64_t first_row) {
-    const struct group_place *places = file->printer.index.places.items;
-    size_t count = file->printer.index.places.count;
+bool frame_note_has_range(const struct qres_file *file) {
+    const struct group_index *index = &file->printer.index;
     uint32_t field = frame_note_row_numbers(file);
-    const uint64_t starts[] = {
-        first_row,
-        field != COLUMN_NONE ? find_range_start(file->info.note) : 0};
-    const struct qres_selection all = {0};
+    const char *range = json_member(
+        find_frame_pair(find_frame_member(file->info.note, "traits"), 0),
+        "range");
+    const char *start = json_next(range, NULL);
+    const char *stop = start != NULL ? json_next(range, start) : NULL;
+    const char *step = stop != NULL ? json_next(range, stop) : NULL;
     struct qres_rows *rows = NULL;
-    bool loses = field != COLUMN_NONE && file->info.row_count != 0;
+    bool is_range =
+        field != COLUMN_NONE && step != NULL &&
+        files_rows_open_columns(file, &(struct qres_selection){0}, &field, 1,
+                                &rows, &(struct fault){0}) == QRES_OK;
 
-    if (loses && files_rows_open_columns(file, &all, &field, 1, &rows,
-                                         &(struct fault){0}) == QRES_OK) {
-        for (size_t i = 0; i < 2 && loses; i++) {
-            loses = !counts_rows_from(rows, places, starts[i]) ||
-                    (count > 1 &&
-                     !counts_rows_from(rows, &places[count - 1], starts[i]));
-        }
+    /* Appends and merges keep the note, but may add another index. */
+    for (size_t i = 0; is_range && i < index->places.count; i++) {
+        is_range =
+            follows_range(rows, &index->places.items[i],
+                          strtoull(start, NULL, 10), strtoull(step, NULL, 10));
     }
     qres_rows_close(rows);
-    return loses;
+    return is_range || file->info.row_count == 0;
 }
 
 bool frame_note_has_labels(const char *note, uint32_t column) {

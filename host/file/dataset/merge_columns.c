@@ -58,22 +58,10 @@ int typed_merge_add_column(struct typed_merge *typed,
                : column_union_add(&typed->names, qres_cell_of(field->name));
 }
 
-/*
- * The survey may yet add the column, so only later passes ask for it. The index
- * of a correction is that of the filtered frame, and no column.
- */
-static void note_lost_index(struct typed_merge *typed) {
-    struct merge_job *merge = typed->merge;
-    uint64_t first_row = 0;
-
-    if (typed->categories == NULL || merge->request.adds_columns_only ||
-        merge_corrects_rows(merge)) {
-        return;
-    }
-    for (size_t i = 0; i < typed->input; i++) {
-        first_row += merge->inputs[i].row_count;
-    }
-    merge->needs_index |= frame_note_loses_index(typed->file, first_row);
+/* Whether the current input's index is data, and not that of a correction. */
+static bool has_data_index(const struct typed_merge *typed) {
+    return (typed->input == 0 || !merge_corrects_rows(typed->merge)) &&
+           !frame_note_has_range(typed->file);
 }
 
 static bool is_path_key(const struct typed_merge *typed, uint32_t field) {
@@ -85,8 +73,8 @@ int typed_merge_place_fields(struct typed_merge *typed) {
     const struct qres_file *file = typed->file;
     uint32_t count = (uint32_t)file->info.field_count;
     struct fault *fault = &typed->merge->fault;
-    uint32_t numbers =
-        typed->input != 0 ? frame_note_row_numbers(file) : COLUMN_NONE;
+    uint32_t numbers = frame_note_row_numbers(file);
+    bool is_data = numbers != COLUMN_NONE && has_data_index(typed);
     uint32_t new_count = 0;
 
     RETURN_IF_ERROR(
@@ -100,8 +88,8 @@ int typed_merge_place_fields(struct typed_merge *typed) {
             new_count++;
             continue;
         }
-        if (typed->places[i] == COLUMN_NONE && i == numbers) {
-            note_lost_index(typed);
+        if (typed->places[i] == COLUMN_NONE && i == numbers &&
+            typed->input != 0 && !is_data) {
             new_count++;
             continue;
         }
@@ -119,6 +107,7 @@ int typed_merge_place_fields(struct typed_merge *typed) {
             i != numbers) {
             typed->row_numbers = COLUMN_NONE; /* here it is a column of data */
         }
+        typed->merge->has_data_index |= is_data;
         own = &typed->schema.fields[typed->places[i]];
         if (typed->categories != NULL) { /* all names are known */
             RETURN_IF_ERROR(merge_note_spelling(typed->merge, &typed->names,
@@ -398,44 +387,10 @@ static int survey_field(struct typed_merge *typed, uint32_t field) {
                                   : result;
 }
 
-static bool has_only_row_numbers(const struct typed_merge *typed,
-                                 uint32_t field) {
-    const struct batch_view view = typed_merge_view(typed->values, field);
-
-    for (size_t row = 0; row < view.count; row++) {
-        struct series_value value = batch_value_at(&view.type, view.cells, row);
-
-        if (value.type != SERIES_NULL &&
-            (value.type != SERIES_INTEGER ||
-             (uint64_t)value.integer > FRAME_ROW_NUMBER_MAX)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 int typed_merge_survey(struct typed_merge *typed) {
     for (uint32_t i = 0; i < typed->file->info.field_count; i++) {
-        uint32_t column = typed->places[i];
-
-        if (column == COLUMN_NONE && !is_path_key(typed, i) &&
-            (typed->merge->request.adds_index ||
-             !has_only_row_numbers(typed, i))) {
-            column = typed->places[i] = typed->schema.count;
-            if (typed->merge->request.adds_index &&
-                typed->row_numbers == COLUMN_NONE) {
-                typed->row_numbers = column;
-            }
-            RETURN_IF_ERROR(typed_merge_add_column(
-                typed, &typed->file->fields[i], &typed->file->types[i]));
-        }
-        if (column == COLUMN_NONE) {
-            continue;
-        }
-        if (column == typed->row_numbers && !has_only_row_numbers(typed, i)) {
-            typed->row_numbers = COLUMN_NONE;
-        }
-        RETURN_IF_ERROR(survey_field(typed, i));
+        RETURN_IF_ERROR(typed->places[i] != COLUMN_NONE ? survey_field(typed, i)
+                                                        : QRES_OK);
     }
     return QRES_OK;
 }

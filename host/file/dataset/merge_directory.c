@@ -4,66 +4,40 @@
  * Module: file/dataset. Spec: spec/inference.md 10.4. Each affected file gets a
  * merge of its own, whose result the journal then switches in.
  */
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
 #include "files_row_time.h"
-#include "merge_journal.h"
-#include "merge_routes_private.h"
+#include "merge_directory.h"
 
-/* A notice that the merges of several files may give. */
-struct file_notice {
-    const char *path; /* of the first one */
-    size_t count;
-};
-
-struct directory_merge {
-    struct merge_job *merge;
-    struct qres_dataset *dataset;
-    struct routes routes;
-    struct journal journal;
-    size_t model; /* the file whose columns and format a new one gets */
-    ARRAY(const char *) paths; /* of the inputs of the next merge */
-    ARRAY(struct merge_member *) members;
-    struct name_table identities; /* of the stored files and the inputs */
-    struct time_span deleted;
-    struct name_table texts;
-    ARRAY(struct file_notice) notices; /* [texts.count] */
-};
-
-static bool has_plan_range(const struct qres_merge_plan *plan) {
-    return plan->start != NULL || plan->stop != NULL;
-}
+#define CHANGE_ATTEMPTS_MAX 5
 
 /* ---- the stored files --------------------------------------------------- */
-
-static int refuse_recorded(struct merge_job *merge, const char *path) {
-    return !merge_is_recorded(path)
-               ? QRES_OK
-               : fault_set(&merge->fault, QRES_E_ARG,
-                           "belongs to a recorder's state directory; delete "
-                           "rows with InfluxQL's DELETE, or merge into a new "
-                           "file with --output");
-}
 
 static int open_stored_files(struct directory_merge *task) {
     struct merge_job *merge = task->merge;
     struct qres_options options = merge_relay_options(merge);
-    const struct qres_input input = {.path = merge->root};
+    size_t count = merge->listed.count != 0 ? merge->listed.count : 1;
+    struct qres_input *inputs = calloc(count, sizeof *inputs);
     const struct qres_dataset_plan plan = {
-        .inputs = &input,
-        .input_count = 1,
+        .inputs = inputs,
+        .input_count = count,
         .partitioning = merge->request.plan.partitioning == QRES_PARTITIONS_NONE
                             ? QRES_PARTITIONS_NONE
                             : QRES_PARTITIONS_BELOW};
     const struct qres_dataset *dataset;
+    int result;
 
+    RETURN_IF_ERROR(inputs != NULL ? QRES_OK : QRES_E_MEMORY);
+    for (size_t i = 0; i < count; i++) {
+        inputs[i].path =
+            merge->listed.count != 0 ? merge->listed.items[i] : merge->root;
+    }
     options.hints = NULL; /* they describe the new rows */
     options.threads = options.memory_max = 0;
-    RETURN_IF_ERROR(
-        qres_dataset_open_plan(&task->dataset, &plan, &options, NULL));
+    result = qres_dataset_open_plan(&task->dataset, &plan, &options, NULL);
+    free(inputs);
+    RETURN_IF_ERROR(result);
     dataset = task->routes.dataset = task->dataset;
     if (dataset->skips_repeats) {
         return fault_set(&merge->fault, QRES_E_DATA,
@@ -115,11 +89,12 @@ static int survey_times(struct directory_merge *task, size_t index,
     for (size_t i = 0; i < groups->count; i++) {
         time_span_unite(&routed->span, &groups->items[i].span);
         routed->may_be_in_range |=
-            has_plan_range(plan) &&
+            merge_has_range(merge) &&
             merge_range_overlaps(plan, range, &groups->items[i]);
     }
     routed->may_be_in_range |=
-        has_plan_range(plan) && (routed->span.far | routed->span.invalid) != 0;
+        merge_has_range(merge) ? (routed->span.far | routed->span.invalid) != 0
+                               : plan->where != NULL;
     routed->has_timeless_rows = routed->span.known != routed->row_count;
     return QRES_OK;
 }
@@ -140,12 +115,30 @@ static int survey_file(struct directory_merge *task, size_t index) {
     if (routed->row_count != 0 && !file->is_foreign) {
         task->model = index;
     }
+    if (merge->request.plan.compacts != 0) {
+        routed->dialect = merge_checksum_dialect(file);
+    }
     if (merge->request.path_count > 1) {
         routes_find_shadowed_keys(&task->routes, index, file);
     }
     result = routed->row_count != 0 ? survey_times(task, index, file, &groups)
                                     : QRES_OK;
     ARRAY_FREE(&groups);
+    qres_file_close(file);
+    return result;
+}
+
+static int find_key_columns(struct directory_merge *task) {
+    struct merge_job *merge = task->merge;
+    const char *path = task->dataset->info.paths[task->model];
+    struct qres_file *file = NULL;
+    int result;
+
+    if (!merge_removes_rows(merge)) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(qres_dataset_file(task->dataset, task->model, &file, NULL));
+    result = merge_series_open(merge->series, merge, file, path);
     qres_file_close(file);
     return result;
 }
@@ -258,22 +251,26 @@ static int route_inputs(struct directory_merge *task,
     for (size_t i = 0; i < names->count; i++) {
         RETURN_IF_ERROR(route_input(task, names->items[i]));
     }
-    return QRES_OK;
+    merge_series_finish(merge->series);
+    return merge->request.plan.range_action == QRES_RANGE_REPLACE &&
+                   merge->series->instants.count == 0
+               ? fault_set(&merge->fault, QRES_E_DATA, MERGE_NO_NEW_TIMES)
+               : QRES_OK;
 }
 
 /* ---- the merge of one file ---------------------------------------------- */
 
-static int add_member(struct directory_merge *task,
-                      struct merge_member *member) {
+int directory_add_member(struct directory_merge *task,
+                         struct merge_member *member) {
     RETURN_IF_ERROR(ARRAY_PUSH(&task->paths, member->path));
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): the items are pointers */
     return ARRAY_PUSH(&task->members, member);
 }
 
-static int add_pieces(struct directory_merge *task,
-                      const struct routed_file *file) {
+int directory_add_pieces(struct directory_merge *task,
+                         const struct routed_file *file) {
     for (size_t i = 0; i < file->pieces.count; i++) {
-        RETURN_IF_ERROR(add_member(
+        RETURN_IF_ERROR(directory_add_member(
             task, &task->routes.pieces.items[file->pieces.items[i]]));
     }
     return QRES_OK;
@@ -304,9 +301,8 @@ static int collect_notices(struct directory_merge *task,
     return QRES_OK;
 }
 
-/* Merges the members that were added, and removes them. */
-static int open_part(struct directory_merge *task, struct merge_share *share,
-                     struct qres_merge_plan plan, struct merge_job **part) {
+int directory_open_part(struct directory_merge *task, struct merge_share *share,
+                        struct qres_merge_plan plan, struct merge_job **part) {
     struct merge_job *merge = task->merge;
     const struct merge_request request = {
         .paths = task->paths.items,
@@ -319,29 +315,31 @@ static int open_part(struct directory_merge *task, struct merge_share *share,
 
     share->members = task->members.items;
     share->plan = &merge->plan;
+    share->series = merge->series;
     share->date_orders = task->routes.date_orders;
     task->paths.count = task->members.count = 0;
     RETURN_IF_ERROR(merge_open(part, &request, NULL));
-    return collect_notices(task, *part,
-                           share->new_path != NULL ? share->new_path
-                                                   : request.paths[0]);
+    return plan.compacts != 0
+               ? QRES_OK
+               : collect_notices(task, *part,
+                                 share->new_path != NULL ? share->new_path
+                                                         : request.paths[0]);
 }
 
 /* A replacement applies only to the series that get new rows. */
 static bool has_rows_to_remove(const struct directory_merge *task,
                                const struct routed_file *file) {
-    const struct qres_merge_plan *plan = &task->merge->request.plan;
-    const struct merge_periods *periods =
-        &task->routes.series.items[file->series].periods;
+    const struct merge_job *merge = task->merge;
+    uint64_t partition = routes_partition_of(file->series);
 
-    if (plan->range_action != QRES_RANGE_REPLACE) {
-        return file->may_be_in_range;
+    if (merge->request.plan.range_action != QRES_RANGE_REPLACE) {
+        return file->may_be_in_range &&
+               merge_series_selects_path(merge, file->member.path);
     }
-    return periods->count != 0 &&
-           (file->may_be_in_range ||
-            (!has_plan_range(plan) && file->span.known != 0 &&
-             merge_periods_overlap(periods, &file->span.first,
-                                   &file->span.last)));
+    return merge_has_range(merge)
+               ? file->may_be_in_range &&
+                     merge_series_overlaps(merge->series, partition, NULL)
+               : merge_series_overlaps(merge->series, partition, &file->span);
 }
 
 static bool is_affected(const struct directory_merge *task,
@@ -363,37 +361,29 @@ static struct qres_merge_plan plan_part(const struct directory_merge *task,
     }
     if (file->pieces.count == 0) {
         plan.updates = 0;
-        plan.key = NULL;
     }
     if (plan.range_action == QRES_RANGE_REPLACE && file->pieces.count == 0 &&
         !has_rows_to_remove(task, file)) {
         plan.range_action = QRES_RANGE_NONE;
         plan.start = plan.stop = NULL;
     }
+    plan.key = NULL; /* the share has the key columns */
     return plan;
 }
 
 /* All prepared files are renamed from one directory. */
-static int check_replaceable(struct directory_merge *task, size_t index) {
-    struct merge_job *merge = task->merge;
-    const char *path = task->routes.files.items[index].member.path;
-    bool is_new = index >= task->dataset->files.count;
+int directory_check_place(struct merge_job *merge, const char *path,
+                          bool is_new) {
     struct platform_status status;
     struct platform_status root;
 
     merge->blamed = path;
     (void)platform_stat(merge->root, &root);
-    if (task->dataset->files.items[is_new ? task->model : index].is_text) {
-        return fault_set(
-            &merge->fault, QRES_E_ARG,
-            "only .qres files can be rewritten; run `qres compress "
-            "-r` on the directory first");
-    }
     if (platform_lstat(path, &status) == 0 &&
         (is_new || status.kind == PLATFORM_LINK ||
          status.device != root.device)) {
         return fault_set(&merge->fault, QRES_E_ARG,
-                         is_new ? "is in the way of a new partition; remove it"
+                         is_new ? "is in the way of a new file; move it"
                                 : "is a symbolic link, or on another file "
                                   "system; merge it separately");
     }
@@ -406,8 +396,10 @@ static void add_part_result(struct directory_merge *task,
     struct qres_merged *total = &task->merge->result;
     const struct qres_merged *own = &part->result;
 
-    total->row_count += own->row_count - file->row_count;
-    total->size += own->size - file->size;
+    if (!part->is_unchanged) {
+        total->row_count += own->row_count - file->row_count;
+        total->size += own->size - file->size;
+    }
     total->deleted_rows += own->deleted_rows;
     total->duplicate_rows += own->duplicate_rows;
     if (own->added_columns > total->added_columns) {
@@ -420,73 +412,9 @@ static void add_part_result(struct directory_merge *task,
     time_span_unite(&task->deleted, &part->deleted);
 }
 
-/* `qres compress -r` leaves each source beside its file. */
-static bool has_source_beside(const char *path) {
-    static const char *const endings[] = {"csv",   "CSV",  "tsv",   "txt",
-                                          "jsonl", "json", "csv.gz"};
-    const char *dot = strrchr(path, '.');
-    bool is_found = false;
-
-    for (size_t i = 0; dot != NULL && i < sizeof endings / sizeof *endings;
-         i++) {
-        is_found |= platform_exists(
-            STATE_PATH("%.*s.%s", (int)(dot - path), path, endings[i]));
-    }
-    return is_found;
-}
-
-static int note_other_copies(struct directory_merge *task, const char *path) {
-    struct kept_version older;
-
-    if (task->merge->request.is_command && version_find(path, &older)) {
-        RETURN_IF_ERROR(
-            add_file_notice(task, path,
-                            "this merge erases the version that an earlier "
-                            "one kept, which then cannot be undone"));
-    }
-    return !has_source_beside(path)
-               ? QRES_OK
-               : add_file_notice(task, path,
-                                 DATASET_WARNING
-                                 "the text file of the same name keeps the old "
-                                 "rows; remove it, because compressing it "
-                                 "again would revert this change");
-}
-
-/* Consecutive exports may share the timestamp at their edge. */
-static bool are_parallel(const struct time_span *a, const struct time_span *b) {
-    const int64_t own[2] = {qres_moment_utc(&a->first),
-                            qres_moment_utc(&a->last)};
-    const int64_t other[2] = {qres_moment_utc(&b->first),
-                              qres_moment_utc(&b->last)};
-
-    return a->known != 0 && b->known != 0 &&
-           ((own[0] < other[1] && other[0] < own[1]) ||
-            (own[0] == other[0] && own[1] == other[1]));
-}
-
-/* Only the times would choose among files such as pump1.qres and pump2.qres. */
-static int check_parallel_files(struct directory_merge *task,
-                                const struct routed_file *file) {
-    for (size_t i = 0; i < task->dataset->files.count; i++) {
-        const struct routed_file *other = &task->routes.files.items[i];
-
-        if (other != file && other->partition == file->partition &&
-            are_parallel(&other->span, &file->span)) {
-            return fault_set(&task->merge->fault, QRES_E_ARG,
-                             "covers the same period as %.80s, which may hold "
-                             "another sensor; name the file to change",
-                             other->member.path);
-        }
-    }
-    return QRES_OK;
-}
-
 /* Refuses changes which suggest that the files are not one series. */
 static int check_part(struct directory_merge *task,
-                      const struct routed_file *file,
                       const struct merge_job *part) {
-    const struct qres_merge_plan *plan = &task->merge->request.plan;
     const struct qres_merged *own = &part->result;
 
     if (own->deleted_rows != 0 &&
@@ -503,43 +431,37 @@ static int check_part(struct directory_merge *task,
                          "a copy, or merge each file by itself if it holds "
                          "another sensor");
     }
-    if (own->row_count > file->row_count ||
-        (own->deleted_rows != 0 && plan->range_action == QRES_RANGE_REPLACE)) {
-        return check_parallel_files(task, file);
-    }
     return QRES_OK;
 }
 
 static int stage_part(struct directory_merge *task, size_t index,
                       struct merge_job *part) {
-    const struct routed_file *file = &task->routes.files.items[index];
+    const char *path = task->routes.files.items[index].member.path;
+    bool is_new = index >= task->dataset->files.count;
+    struct journal_entry entry = {.after = part->stamp,
+                                  .effect = merge_effect_of(part)};
     struct merge_job *merge = task->merge;
-    struct dataset_stamp before = {0};
 
-    add_part_result(task, file, part);
-    RETURN_IF_ERROR(check_replaceable(task, index));
-    if (index < task->dataset->files.count) {
-        RETURN_IF_ERROR(
-            version_stamp(&part->first->qres, &before, &merge->fault));
-    } else {
-        RETURN_IF_ERROR(merge_notice(
-            merge, "created the partition %.*s",
-            (int)(platform_base_name(file->member.path) - file->member.path),
-            file->member.path));
+    RETURN_IF_ERROR(directory_check_place(merge, path, is_new));
+    if (task->dataset->files.items[is_new ? task->model : index].is_text) {
+        return fault_set(
+            &merge->fault, QRES_E_ARG,
+            "only .qres files can be rewritten; run `qres compress "
+            "-r` on the directory first");
     }
-    /* Repeating a correction must not displace the version before it. */
-    if (stamps_equal(before, part->stamp)) {
-        return QRES_OK;
-    }
+    RETURN_IF_ERROR(check_part(task, part));
+    RETURN_IF_ERROR(
+        is_new
+            ? merge_notice(merge, "created the partition %.*s",
+                           (int)(platform_base_name(path) - path), path)
+            : version_stamp(&part->first->qres, &entry.before, &merge->fault));
     merge->result.changed_files++;
-    RETURN_IF_ERROR(note_other_copies(task, file->member.path));
-    RETURN_IF_ERROR(check_part(task, file, part));
     if (merge->request.plan.is_dry_run != 0) {
         return QRES_OK;
     }
+    entry.effect.action = merge_action_of(&merge->request.plan);
     RETURN_IF_ERROR(output_commit(&part->out, &merge->fault));
-    return journal_add(&task->journal, file->member.path + strlen(merge->root),
-                       before, part->stamp);
+    return journal_add(&task->journal, path + strlen(merge->root), entry);
 }
 
 static int prepare_file(struct directory_merge *task, size_t index) {
@@ -547,99 +469,30 @@ static int prepare_file(struct directory_merge *task, size_t index) {
     struct merge_member model = {
         .path = task->routes.files.items[task->model].member.path};
     bool is_new = index >= task->dataset->files.count;
-    struct merge_share share = {
-        .new_path = is_new ? file->member.path : NULL,
-        .periods = &task->routes.series.items[file->series].periods,
-        .number = (uint32_t)index + 1};
+    struct merge_share share = {.new_path = is_new ? file->member.path : NULL,
+                                .partition = routes_partition_of(file->series),
+                                .on_replaced = routes_note_replaced,
+                                .context = &task->routes,
+                                .number = (uint32_t)index + 1};
     struct merge_job *part = NULL;
     char output[STATE_PATH_SIZE];
     int result;
 
-    RETURN_IF_ERROR(
-        refuse_recorded(task->merge, is_new ? model.path : file->member.path));
+    RETURN_IF_ERROR(merge_refuse_recorded(
+        task->merge, is_new ? model.path : file->member.path));
     if (task->journal.root != NULL &&
         !task->dataset->files.items[is_new ? task->model : index].is_text) {
         share.output = journal_next_path(output, &task->journal);
     }
-    RETURN_IF_ERROR(add_member(task, is_new ? &model : &file->member));
-    RETURN_IF_ERROR(add_pieces(task, file));
-    result = open_part(task, &share, plan_part(task, file), &part);
-    if (result == QRES_OK && !part->is_unchanged) {
-        result = stage_part(task, index, part);
-    } else if (result == QRES_OK) {
-        task->merge->result.duplicate_rows += part->result.duplicate_rows;
+    RETURN_IF_ERROR(
+        directory_add_member(task, is_new ? &model : &file->member));
+    RETURN_IF_ERROR(directory_add_pieces(task, file));
+    result = directory_open_part(task, &share, plan_part(task, file), &part);
+    if (result == QRES_OK) {
+        add_part_result(task, file, part);
+        result = part->is_unchanged ? QRES_OK : stage_part(task, index, part);
     }
     merge_close(part);
-    return result;
-}
-
-/* ---- duplicates in several files ---------------------------------------- */
-
-static bool may_share_rows(const struct routed_file *a,
-                           const struct routed_file *b) {
-    return a != b && a->partition == b->partition &&
-           ((a->has_timeless_rows && b->has_timeless_rows) ||
-            dataset_spans_overlap(&a->span, &b->span));
-}
-
-/* A correction is not a duplicate of the row that it replaces. */
-static int probe_partition(struct directory_merge *task,
-                           const struct u32_array *files) {
-    struct merge_job *merge = task->merge;
-    struct routed_file *all = task->routes.files.items;
-    struct merge_share share = {.is_probe = true};
-    struct merge_job *probe = NULL;
-    /* Sorting reads the timestamps, by which the probe compares the files. */
-    struct qres_merge_plan plan = {
-        .removes_duplicates = 1,
-        .sorts = task->dataset->time_names[1][0] == '\0',
-        .partitioning = plan_part(task, all).partitioning};
-    struct u32_array chosen = {0};
-    int result = QRES_OK;
-
-    for (size_t i = 0; result == QRES_OK && i < files->count; i++) {
-        size_t k = 0;
-
-        while (k < files->count &&
-               !may_share_rows(&all[files->items[i]], &all[files->items[k]])) {
-            k++;
-        }
-        if (k < files->count &&
-            (result = ARRAY_PUSH(&chosen, files->items[i])) == QRES_OK) {
-            result = add_member(task, &all[files->items[i]].member);
-            plan.sorts &= !all[files->items[i]].has_timeless_rows;
-        }
-    }
-    for (size_t i = 0;
-         result == QRES_OK && i < chosen.count && !merge_corrects_rows(merge);
-         i++) {
-        result = add_pieces(task, &all[chosen.items[i]]);
-    }
-    if (result == QRES_OK && chosen.count != 0) {
-        result = open_part(task, &share, plan, &probe);
-    }
-    merge_close(probe);
-    ARRAY_FREE(&chosen);
-    return result;
-}
-
-static int probe_duplicates(struct directory_merge *task) {
-    struct u32_array files = {0};
-    int result = QRES_OK;
-
-    for (uint32_t partition = 0;
-         result == QRES_OK && partition < task->routes.partitions.count;
-         partition++) {
-        files.count = 0;
-        for (uint32_t i = 0;
-             result == QRES_OK && i < task->dataset->files.count; i++) {
-            result = task->routes.files.items[i].partition == partition
-                         ? ARRAY_PUSH(&files, i)
-                         : QRES_OK;
-        }
-        result = result == QRES_OK ? probe_partition(task, &files) : result;
-    }
-    ARRAY_FREE(&files);
     return result;
 }
 
@@ -654,7 +507,7 @@ static int prepare_files(struct directory_merge *task) {
         count += is_affected(task, &routes->files.items[i]);
     }
     /* Only a merge checks the range against the zone and unit of the rows. */
-    if (count == 0 && has_plan_range(&merge->request.plan)) {
+    if (count == 0 && merge_has_range(merge)) {
         routes->files.items[task->model].may_be_in_range = true;
     }
     merge->progress[1] = count > 1 ? count : 0;
@@ -665,30 +518,7 @@ static int prepare_files(struct directory_merge *task) {
         }
     }
     merge->blamed = merge->target;
-    return QRES_OK;
-}
-
-static int check_directory_replacement(struct directory_merge *task) {
-    struct merge_job *merge = task->merge;
-    const struct routes *routes = &task->routes;
-    size_t spared = 0;
-
-    if (routes->timed_rows == 0) {
-        return fault_set(&merge->fault, QRES_E_DATA,
-                         "no new row has a valid timestamp; check the new "
-                         "files, or delete the range instead of replacing it");
-    }
-    RETURN_IF_ERROR(merge_check_ratio(merge, routes->timed_rows));
-    for (size_t i = 0; i < routes->files.count; i++) {
-        const struct routed_file *file = &routes->files.items[i];
-
-        spared += file->may_be_in_range && !has_rows_to_remove(task, file);
-    }
-    return spared == 0 ? QRES_OK
-                       : merge_notice(merge,
-                                      "kept the time range in %zu file%s whose "
-                                      "partitions get no new rows",
-                                      spared, spared == 1 ? "" : "s");
+    return routes_check_overlaps(routes);
 }
 
 static void report_file_notices(const struct directory_merge *task) {
@@ -708,20 +538,32 @@ static void report_file_notices(const struct directory_merge *task) {
     }
 }
 
-static int commit_directory(struct directory_merge *task,
-                            struct string_array *paths) {
+static int commit_directory(struct directory_merge *task) {
     struct merge_job *merge = task->merge;
     bool discards = merge->request.plan.undo == QRES_UNDO_DISCARD;
+    struct history history = {0};
+    int result;
 
-    if (merge->request.plan.is_dry_run != 0 ||
-        (task->journal.entries.count == 0 && !discards)) {
+    if (task->journal.entries.count == 0) {
         return QRES_OK;
     }
-    RETURN_IF_ERROR(version_list(merge->root, paths, &merge->fault));
-    task->journal.change = version_next_change(paths);
+    result = history_load(&history, merge->root, &merge->fault);
+    task->journal.change = history_next_change(&history);
+    history_free(&history);
+    RETURN_IF_ERROR(result);
     task->journal.kind = discards ? JOURNAL_DISCARD : JOURNAL_KEEP;
     merge->result.keeps_previous = !discards;
     return journal_commit(&task->journal, merge);
+}
+
+static int change_rows(struct directory_merge *task,
+                       struct string_array *names) {
+    RETURN_IF_ERROR(route_inputs(task, names));
+    RETURN_IF_ERROR(routes_check_calendar(&task->routes));
+    RETURN_IF_ERROR(task->merge->request.plan.removes_duplicates != 0
+                        ? directory_find_duplicates(task)
+                        : QRES_OK);
+    return prepare_files(task);
 }
 
 static int change_directory(struct directory_merge *task,
@@ -729,7 +571,7 @@ static int change_directory(struct directory_merge *task,
     struct merge_job *merge = task->merge;
     const struct qres_merge_plan *plan = &merge->request.plan;
 
-    RETURN_IF_ERROR(refuse_recorded(merge, merge->root));
+    RETURN_IF_ERROR(merge_refuse_recorded(merge, merge->root));
     RETURN_IF_ERROR(
         plan->is_dry_run != 0
             ? QRES_OK
@@ -741,17 +583,11 @@ static int change_directory(struct directory_merge *task,
     }
     merge->blamed = merge->target;
     merge->result.size = merge->result.input_size;
+    RETURN_IF_ERROR(find_key_columns(task));
     RETURN_IF_ERROR(routes_group_files(&task->routes));
-    RETURN_IF_ERROR(route_inputs(task, names));
-    RETURN_IF_ERROR(routes_check_calendar(&task->routes));
-    RETURN_IF_ERROR(plan->removes_duplicates != 0 ? probe_duplicates(task)
-                                                  : QRES_OK);
-    RETURN_IF_ERROR(prepare_files(task));
-    RETURN_IF_ERROR(plan->range_action == QRES_RANGE_REPLACE
-                        ? check_directory_replacement(task)
-                        : QRES_OK);
-    string_array_free(names);
-    RETURN_IF_ERROR(commit_directory(task, names));
+    RETURN_IF_ERROR(plan->compacts != 0 ? directory_compact(task)
+                                        : change_rows(task, names));
+    RETURN_IF_ERROR(commit_directory(task));
     report_file_notices(task);
     merge_describe_deletion(merge, &task->deleted);
     memcpy(merge->deletion.time_name, task->routes.time_name,
@@ -759,7 +595,7 @@ static int change_directory(struct directory_merge *task,
     return QRES_OK;
 }
 
-int merge_directory(struct merge_job *merge) {
+static int attempt_change(struct merge_job *merge) {
     struct directory_merge task = {.merge = merge, .routes = {.merge = merge}};
     struct string_array names = {0};
     int result = change_directory(&task, &names);
@@ -772,6 +608,7 @@ int merge_directory(struct merge_job *merge) {
     }
     journal_close(&task.journal);
     routes_close(&task.routes);
+    merge_series_close(merge->series);
     qres_dataset_close(task.dataset);
     string_array_free(&names);
     ARRAY_FREE(&task.paths);
@@ -779,5 +616,22 @@ int merge_directory(struct merge_job *merge) {
     ARRAY_FREE(&task.notices);
     name_table_free(&task.texts);
     name_table_free(&task.identities);
+    return result;
+}
+
+/* Files are locked one at a time, so another writer may get between. */
+int merge_directory(struct merge_job *merge) {
+    int result = attempt_change(merge);
+
+    for (unsigned i = 1;
+         result == QRES_E_STATE && i < CHANGE_ATTEMPTS_MAX &&
+         !platform_exists(STATE_PATH("%s" JOURNAL_NAME, merge->root));
+         i++) {
+        merge->fault = (struct fault){0};
+        merge->result = (struct qres_merged){0};
+        merge->progress[0] = 0;
+        string_array_free(&merge->notices);
+        result = attempt_change(merge);
+    }
     return result;
 }

@@ -67,19 +67,19 @@ static bool is_touched(const struct merge_job *merge,
                        const struct qres_moment range[2],
                        const struct group_times *times) {
     const struct qres_merge_plan *plan = &merge->request.plan;
-    const struct merge_periods *periods = merge_share_of(merge)->periods;
     const struct time_span *span = &times->span;
 
     if (span->far != 0 || span->invalid != 0 ||
         contains_new_time(merge, span)) {
         return true;
     }
-    if (plan->start != NULL || plan->stop != NULL) {
+    if (merge_has_range(merge)) {
         return merge_range_overlaps(plan, range, times);
     }
-    return plan->range_action == QRES_RANGE_REPLACE && span->known != 0 &&
-           merge_periods_overlap(periods != NULL ? periods : &merge->periods,
-                                 &span->first, &span->last);
+    return plan->range_action == QRES_RANGE_DELETE ||
+           (plan->range_action == QRES_RANGE_REPLACE &&
+            merge_series_overlaps(merge->series,
+                                  merge_share_of(merge)->partition, span));
 }
 
 /* A sort keeps a group only if no row of another one belongs within it. */

@@ -29,8 +29,7 @@ struct merge_input {
     bool has_span;        /* it replaces the rows from first_key to last_key */
     int64_t first_key;
     int64_t last_key;
-    int64_t surplus[2];         /* old minus new rows with each of these keys */
-    struct time_array instants; /* of a further input, ascending */
+    struct time_array instants;  /* of a further input, ascending */
     struct merge_member *member; /* or NULL */
     struct u32_array path_keys;  /* fields that the target's path supplies */
 };

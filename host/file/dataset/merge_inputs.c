@@ -374,11 +374,11 @@ static int check_listing(struct merge_job *merge, const char *path,
                 : "is a directory or a pattern; name the one file to change");
     }
     if (is_first && plan->output == NULL) {
-        return fault_set(
-            &merge->fault, QRES_E_ARG,
-            "a directory or a pattern cannot be rewritten in "
-            "place, except to remove rows from a directory; name a "
-            "file with --output");
+        return fault_set(&merge->fault, QRES_E_ARG,
+                         "a directory or a pattern cannot be rewritten in "
+                         "place, except to remove rows from a directory or to "
+                         "compact it; name a "
+                         "file with --output");
     }
     return QRES_OK;
 }
@@ -423,13 +423,36 @@ int merge_list_inputs(struct merge_job *merge) {
     }
     lister.options.memory_max = 0; /* it limits the sort, not a row group */
     result = list_merge_inputs(&lister, &names);
+    merge->listed_identity = merge_identify_inputs(merge);
     qres_dataset_close(lister.dataset);
     ARRAY_FREE(&lister.key_fields);
     string_array_free(&names);
     return result;
 }
 
-/* ---- warnings ----------------------------------------------------------- */
+uint64_t merge_identify_inputs(const struct merge_job *merge) {
+    uint64_t sum = 0;
+
+    for (size_t i = 0; merge->has_listing && i < merge->input_count; i++) {
+        sum += merge->inputs[i].is_target
+                   ? 0
+                   : dataset_identify(merge->inputs[i].path);
+    }
+    return sum;
+}
+
+bool merge_spans_directories(const struct merge_job *merge) {
+    const char *last = merge->inputs[merge->input_count - 1].path;
+    bool spans = false;
+
+    for (size_t i = 0; i < merge->input_count; i++) {
+        spans |= !merge->inputs[i].is_target &&
+                 !merge_are_siblings(merge->inputs[i].path, last);
+    }
+    return spans && merge->has_listing && merge->keys.count == 0;
+}
+
+/* ---- neighbours --------------------------------------------------------- */
 
 static bool has_state_beside(const char *path, size_t size) {
     static const char *const names[] = {"wal",     "manifest", "arrivals",
@@ -446,7 +469,7 @@ static bool has_state_beside(const char *path, size_t size) {
     return false;
 }
 
-bool merge_is_recorded(const char *path) {
+static bool is_recorded(const char *path) {
     char *real = platform_real_path(path);
     const char *full = STATE_PATH("%s/", real != NULL ? real : path);
     bool is_found = platform_exists(STATE_PATH("%sarchive", full)) &&
@@ -459,6 +482,15 @@ bool merge_is_recorded(const char *path) {
     }
     free(real);
     return is_found;
+}
+
+int merge_refuse_recorded(struct merge_job *merge, const char *path) {
+    return !is_recorded(path)
+               ? QRES_OK
+               : fault_set(&merge->fault, QRES_E_ARG,
+                           "belongs to a recorder's state directory; delete "
+                           "rows with InfluxQL's DELETE, or merge into a new "
+                           "file with --output");
 }
 
 bool merge_are_in_one_table(const char *a, const char *b) {
@@ -501,6 +533,47 @@ static size_t count_inputs_beside_target(const struct merge_job *merge,
     return count;
 }
 
+/* A program names its files itself, so a second one is probably a correction. */
+int merge_list_targets(struct merge_job *merge) {
+    struct merge_request *request = &merge->request;
+    const struct qres_merge_plan *plan = &request->plan;
+    size_t common = SIZE_MAX;
+    int result = QRES_OK;
+
+    if (plan->range_action != QRES_RANGE_DELETE || plan->output != NULL ||
+        plan->replaces != 0 || plan->undo == QRES_UNDO_DISCARD ||
+        request->path_count < (request->is_command ? 2U : 3U)) {
+        return QRES_OK;
+    }
+    for (size_t i = 0; result == QRES_OK && i < request->path_count; i++) {
+        char *real =
+            merge_survey(request->paths[i]).is_stored
+                ? platform_use_slashes(platform_real_path(request->paths[i]))
+                : NULL;
+
+        result = real != NULL && (i == 0 || merge_are_in_one_table(
+                                                merge->listed.items[0], real))
+                     ? string_array_add(&merge->listed, real)
+                     : QRES_E_FOUND;
+        while (result == QRES_OK &&
+               (common > strlen(real) || real[common - 1] != '/' ||
+                strncmp(real, merge->listed.items[0], common) != 0) &&
+               common != 1) {
+            common = common > strlen(real) ? strlen(real) : common - 1;
+        }
+        free(real);
+    }
+    if (result != QRES_OK) {
+        string_array_free(&merge->listed);
+        return result == QRES_E_FOUND ? QRES_OK : result;
+    }
+    merge->root = string_copy(merge->listed.items[0], common);
+    RETURN_IF_ERROR(merge->root != NULL ? QRES_OK : QRES_E_MEMORY);
+    merge->target = merge->root;
+    request->path_count = 1;
+    return QRES_OK;
+}
+
 /* A directory of the request whose readers would find the target; or NULL. */
 static const char *find_target_directory(const struct merge_job *merge) {
     const char *name = platform_base_name(merge->target);
@@ -538,7 +611,7 @@ int merge_check_neighbours(struct merge_job *merge) {
                          path);
     }
     count = merge->is_in_place ? count_inputs_beside_target(merge, &path) : 0;
-    /* A program names its files itself, so one is probably a correction. */
+    /* What merge_list_targets has not accepted. */
     if (request->plan.range_action == QRES_RANGE_DELETE &&
         count > (request->is_command ? 0U : 1U)) {
         return fault_set(&merge->fault, QRES_E_ARG,

@@ -12,7 +12,7 @@
 #include "compress_job.h"
 #include "merge_private.h"
 #include "file_wal.h"
-#include "merge_journal.h"
+#include "merge_directory.h"
 #include "thread_pool.h"
 #include "output_name.h"
 
@@ -28,34 +28,62 @@ static bool is_bare_request(const struct merge_request *request) {
     return request->path_count == 1 && plan->output == NULL &&
            plan->level == NULL && request->group_rows == 0 &&
            (plan->sorts | plan->removes_duplicates | plan->range_action |
-            plan->updates) == 0 &&
+            plan->updates | plan->compacts) == 0 &&
            request->options.time == NULL &&
            request->options.time_format == NULL;
 }
 
-bool merge_keeps_previous(const struct merge_job *merge) {
-    const struct merge_request *request = &merge->request;
+bool merge_changes_rows(const struct merge_job *merge) {
+    return !merge->inputs[0].is_target || merge->has_other_rows ||
+           merge->result.added_columns != 0 ||
+           merge->result.row_count != merge->first->info.row_count;
+}
 
-    if (!merge->is_in_place || request->plan.undo != QRES_UNDO_DEFAULT) {
-        return merge->is_in_place && request->plan.undo == QRES_UNDO_KEEP;
+static const char *find_removal_problem(const struct merge_request *request) {
+    const struct qres_merge_plan *plan = &request->plan;
+    bool has_range = plan->start != NULL || plan->stop != NULL;
+    bool corrects =
+        plan->range_action == QRES_RANGE_REPLACE || plan->updates != 0;
+
+    if (plan->updates != 0 &&
+        (has_range || plan->range_action != QRES_RANGE_NONE)) {
+        return "an update by key cannot be combined with deleting or replacing "
+               "a time range; choose one";
     }
-    return (merge_removes_rows(merge) ||
-            request->plan.removes_duplicates != 0) &&
-           request->is_interactive && !merge_is_recorded(merge->target);
+    if (plan->key != NULL && !corrects) {
+        return "--key requires --update or --replace; to delete the rows of "
+               "one sensor, use --where";
+    }
+    if (plan->where != NULL &&
+        (plan->where[0] == NULL || plan->range_action != QRES_RANGE_DELETE)) {
+        return "--where requires a condition, and --delete";
+    }
+    if (plan->range_action == QRES_RANGE_NONE && has_range) {
+        return "--from and --to do not select rows here; specify whether to "
+               "delete or to replace that time range";
+    }
+    if (plan->range_action == QRES_RANGE_DELETE && !has_range &&
+        plan->where == NULL) {
+        return "deleting requires a time range or a series; specify --from, "
+               "--to or --where";
+    }
+    if (corrects && request->path_count < 2 && request->share == NULL) {
+        return "replacing requires new rows; add the file that contains them";
+    }
+    if (plan->compacts != 0 && request->share == NULL &&
+        (request->path_count != 1 || plan->output != NULL || corrects ||
+         (plan->sorts | plan->removes_duplicates | plan->range_action) != 0)) {
+        return "compacting requires one directory, and no other change";
+    }
+    return NULL;
 }
 
 static const char *find_request_problem(const struct merge_request *request) {
     const struct qres_merge_plan *plan = &request->plan;
     const struct qres_options *options = &request->options;
-    bool has_range = plan->start != NULL || plan->stop != NULL;
 
-    for (size_t i = 0; i < sizeof plan->later / sizeof *plan->later; i++) {
-        if (plan->later[i] != 0) {
-            return "plan: the reserved field 'later' must be 0";
-        }
-    }
     if ((plan->replaces | plan->sorts | plan->removes_duplicates |
-         plan->updates | plan->is_dry_run) > 1 ||
+         plan->updates | plan->is_dry_run | plan->compacts) > 1 ||
         plan->range_action > QRES_RANGE_REPLACE) {
         return "plan: flags must be 0 or 1, and range_action a value of enum "
                "qres_range_action";
@@ -76,26 +104,7 @@ static const char *find_request_problem(const struct merge_request *request) {
     if (options->bytes != NULL || options->read != NULL) {
         return "options: bytes and read must be NULL when merging";
     }
-    if (plan->updates != 0 &&
-        (has_range || plan->range_action != QRES_RANGE_NONE)) {
-        return "an update by key cannot be combined with deleting or replacing "
-               "a time range; choose one";
-    }
-    if (plan->key != NULL && plan->updates == 0) {
-        return "plan: key requires updates";
-    }
-    if (plan->range_action == QRES_RANGE_NONE && has_range) {
-        return "--from and --to do not select rows here; specify whether to "
-               "delete or to replace that time range";
-    }
-    if (plan->range_action == QRES_RANGE_DELETE && !has_range) {
-        return "deleting requires a time range; specify --from, --to or both";
-    }
-    if ((plan->range_action == QRES_RANGE_REPLACE || plan->updates != 0) &&
-        request->path_count < 2 && request->share == NULL) {
-        return "replacing requires new rows; add the file that contains them";
-    }
-    return NULL;
+    return find_removal_problem(request);
 }
 
 static int match_requested_fields(const struct merge_job *merge,
@@ -287,12 +296,10 @@ static int open_merge_target(struct merge_job *merge) {
                              output_name_hint(merge->target, ".qres")));
         }
     }
+    /* Its summaries and backups would not follow the change. */
     if (merge->is_in_place && !merge->request.adds_columns_only &&
-        merge_is_recorded(merge->target)) {
-        RETURN_IF_ERROR(merge_notice(
-            merge, DATASET_WARNING
-            "belongs to a recorder, whose summaries and backups do not follow "
-            "this change; prefer InfluxQL's DELETE"));
+        (merge->input_count > 1 || merge_edits_rows(merge))) {
+        RETURN_IF_ERROR(merge_refuse_recorded(merge, merge->target));
     }
     RETURN_IF_ERROR(merge_check_neighbours(merge));
     RETURN_IF_ERROR(open_merge_output(merge));
@@ -308,6 +315,29 @@ static int open_merge_target(struct merge_job *merge) {
 }
 
 /* ---- the steps ---------------------------------------------------------- */
+
+/* See spec/undo.md 3. An append that rewrites the file keeps its note. */
+static int write_sources(struct merge_job *merge) {
+    const struct qres_buffer *given = merge_share_of(merge)->sources;
+    bool changes =
+        merge_changes_rows(merge) && !merge->request.adds_columns_only;
+    struct qres_buffer note = {0};
+    int result = QRES_OK;
+
+    if (merge->is_unchanged || !merge_has_result(merge)) {
+        return QRES_OK;
+    }
+    if (given == NULL && merge->is_in_place && merge->inputs[0].is_target) {
+        result =
+            sources_collect(merge->first, "", changes, &note, &merge->fault);
+    }
+    if (result == QRES_OK) {
+        result = sources_write(given != NULL ? given : &note, &merge->out,
+                               &merge->fault);
+    }
+    qres_buffer_free(&note);
+    return result;
+}
 
 static int write_merge_result(struct merge_job *merge) {
     const char *problem = find_request_problem(&merge->request);
@@ -333,6 +363,11 @@ static int write_merge_result(struct merge_job *merge) {
     if (merge->needs_encoding || merge_share_of(merge)->router != NULL) {
         return QRES_OK;
     }
+    if (merge_identify_inputs(merge) != merge->listed_identity) {
+        return fault_set(&merge->fault, QRES_E_IO,
+                         "input files were replaced during the merge; retry");
+    }
+    RETURN_IF_ERROR(write_sources(merge));
     merge->result.size =
         merge->is_unchanged ? merge->first->qres.size : merge->out.size;
     RETURN_IF_ERROR(output_reread(&merge->out, &flushed, &merge->fault));
@@ -399,6 +434,9 @@ static struct merge_job *make_merge(const struct merge_request *request,
     made->target =
         request->plan.output != NULL ? request->plan.output : request->paths[0];
     made->blamed = made->target;
+    made->series = request->share != NULL && request->share->series != NULL
+                       ? request->share->series
+                       : &made->own_series;
     made->tail.fd = -1;
     made->lock = -1;
     made->out.fd = -1;
@@ -413,6 +451,10 @@ static int run_merge_step(struct merge_job *merge,
     files_enter(&locale);
     (void)fault_code(&merge->fault, step(merge));
     files_leave(&locale);
+    /* Only a directory's merge retries after another writer has come between. */
+    if (merge->fault.result == QRES_E_STATE) {
+        merge->fault.result = QRES_E_IO;
+    }
     return report_merge_fault(merge, error);
 }
 
@@ -426,12 +468,10 @@ int merge_open(struct merge_job **merge, const struct merge_request *request,
                          ? run_merge_step(made, write_merge_result, error)
                          : QRES_E_MEMORY;
 
-        if (result == QRES_OK && !made->needs_encoding &&
-            (!made->needs_index || next.adds_index)) {
+        if (result == QRES_OK && !made->needs_encoding) {
             *merge = made;
             return QRES_OK;
         }
-        next.adds_index |= result == QRES_OK && made->needs_index;
         next.encodes_all = true;
         merge_close(made);
         RETURN_IF_ERROR(result);
@@ -469,6 +509,7 @@ static int commit_merge(struct merge_job *merge) {
                             ? merge_commit_version(merge)
                             : QRES_OK);
     }
+    merge_expire_versions(merge);
     report_merge_result(merge);
     return QRES_OK;
 }
@@ -500,7 +541,10 @@ void merge_close(struct merge_job *merge) {
     }
     ARRAY_FREE(&merge->groups.times);
     ARRAY_FREE(&merge->groups.is_copied);
-    merge_periods_free(&merge->periods);
+    merge_series_close(&merge->own_series);
+    string_array_free(&merge->listed);
+    ARRAY_FREE(&merge->key_fields);
+    ARRAY_FREE(&merge->key_places);
     free(merge->root);
     free(merge->inputs);
     free(merge);
@@ -511,42 +555,38 @@ void merge_close(struct merge_job *merge) {
 static int recover_target(struct merge_job *merge,
                           enum journal_outcome *outcome) {
     const char *problem = find_request_problem(&merge->request);
-    const char *target = merge->target;
-    struct platform_status status;
 
     if (problem != NULL) {
         return fault_set(&merge->fault, QRES_E_ARG, "%s", problem);
     }
-    if (merge->request.plan.output == NULL &&
-        platform_stat(target, &status) == 0 &&
-        status.kind == PLATFORM_DIRECTORY) {
-        bool has_slash = platform_is_separator(target[strlen(target) - 1]);
-
-        merge->root = platform_use_slashes(
-            strdup(STATE_PATH("%s%s", target, has_slash ? "" : "/")));
-        RETURN_IF_ERROR(merge->root != NULL ? QRES_OK : QRES_E_MEMORY);
+    if (merge->request.plan.output == NULL) {
+        merge->root = dataset_directory_root(merge->target);
+    }
+    RETURN_IF_ERROR(merge->root == NULL ? merge_list_targets(merge) : QRES_OK);
+    if (merge->root == NULL && merge->request.plan.compacts != 0) {
+        return fault_set(&merge->fault, QRES_E_ARG,
+                         "is not a directory; to repack one file, merge it "
+                         "without --compact");
     }
     return merge->request.plan.is_dry_run != 0
                ? QRES_OK
-               : journal_recover(merge,
-                                 merge->root != NULL ? merge->root : target,
-                                 outcome);
+               : journal_recover(
+                     merge, merge->root != NULL ? merge->root : merge->target,
+                     outcome);
 }
 
 /* Does all that is not the merge of one file, which it otherwise prepares. */
 static int start_merge(struct merge_job *merge) {
     const struct qres_merge_plan *plan = &merge->request.plan;
     enum journal_outcome outcome = JOURNAL_NONE;
-    bool is_directory;
 
     RETURN_IF_ERROR(recover_target(merge, &outcome));
-    is_directory = merge->root != NULL;
     if (plan->undo == QRES_UNDO_RESTORE && outcome == JOURNAL_ROLLED_BACK) {
         /* The user may mean the interrupted merge, not the one before it. */
         return fault_set(&merge->fault, QRES_E_ARG,
                          "nothing was undone, because a merge had been "
-                         "interrupted; check the rows, and see with --undo "
-                         "--dry-run which merge would be undone next");
+                         "interrupted; check the rows, and see with --history "
+                         "which change would be undone next");
     }
     if (outcome == JOURNAL_MERGED && merge->request.path_count > 1 &&
         (plan->start != NULL || plan->stop != NULL)) {
@@ -556,15 +596,16 @@ static int start_merge(struct merge_job *merge) {
                          "one again unless it is the same");
     }
     if (plan->undo == QRES_UNDO_RESTORE) {
-        RETURN_IF_ERROR(outcome == JOURNAL_UNDONE
-                            ? QRES_OK
-                            : merge_restore_versions(merge, is_directory));
+        RETURN_IF_ERROR(outcome == JOURNAL_UNDONE ? QRES_OK
+                                                  : merge_undo(merge));
     } else if (plan->undo == QRES_UNDO_DISCARD &&
                is_bare_request(&merge->request)) {
-        RETURN_IF_ERROR(merge_erase_versions(merge, is_directory));
-    } else if (is_directory &&
-               (merge_removes_rows(merge) || plan->removes_duplicates != 0)) {
+        RETURN_IF_ERROR(merge_erase_versions(merge));
+    } else if (merge->root != NULL &&
+               (merge_removes_rows(merge) ||
+                (plan->removes_duplicates | plan->compacts) != 0)) {
         RETURN_IF_ERROR(merge_directory(merge));
+        merge_expire_versions(merge);
     } else {
         return QRES_OK;
     }

@@ -11,9 +11,11 @@
 
 #include "directories.h"
 #include "merge_private.h"
+#include "lock_wait.h"
 #include "merge_journal.h"
 
-#define JOURNAL_MAGIC "qres merge journal 1\n"
+#define JOURNAL_MAGIC "qres merge journal 2\n"
+#define OLD_MAGIC     "qres merge journal 1\n" /* its entries have no effect */
 #define WORK_NAME     UNDO_DIRECTORY "/work"
 
 /* The places of an entry. A rollback exchanges the last two. */
@@ -29,9 +31,9 @@ static void locate_entry(const struct journal *journal, size_t index,
     const struct journal_entry *entry = &journal->entries.items[index];
     bool is_undo = journal->kind == JOURNAL_UNDO;
 
-    paths->version =
-        (struct kept_version){journal->change, journal->entries.count,
-                              is_undo ? entry->before : entry->after};
+    paths->version = (struct kept_version){
+        journal->change, journal->entries.count,
+        is_undo ? entry->before : entry->after, entry->effect};
     (void)state_path(paths->file, "%s%s", journal->root, entry->name);
     (void)state_path(paths->source, "%s" WORK_NAME "/%zu", journal->root,
                      index);
@@ -47,7 +49,7 @@ static void locate_entry(const struct journal *journal, size_t index,
 static int refuse_changed(const char *path, struct fault *fault) {
     size_t size = strlen(path);
 
-    return fault_set(fault, QRES_E_IO,
+    return fault_set(fault, QRES_E_STATE,
                      "%s changed during the merge; retry when it is no longer "
                      "being written",
                      path + (size > 100 ? size - 100 : 0));
@@ -127,10 +129,19 @@ static int move_entry(const struct journal *journal, size_t index,
                                        fault);
 }
 
+/* Files are removed last, so a listing that lacks a new one has an old one. */
 static int move_entries(const struct journal *journal, bool is_forward,
                         bool is_trial, struct fault *fault) {
-    for (size_t i = 0; i < journal->entries.count; i++) {
-        RETURN_IF_ERROR(move_entry(journal, i, is_forward, is_trial, fault));
+    size_t count = journal->entries.count;
+
+    for (size_t i = 0; i < 2 * count; i++) {
+        const struct journal_entry *entry = &journal->entries.items[i % count];
+        bool removes = (is_forward ? entry->after : entry->before).size == 0;
+
+        if (removes == (i >= count)) {
+            RETURN_IF_ERROR(
+                move_entry(journal, i % count, is_forward, is_trial, fault));
+        }
     }
     return QRES_OK;
 }
@@ -147,26 +158,18 @@ static void remove_empty_parents(char *path, size_t root_size) {
     }
 }
 
-static int tidy_entry(const struct journal *journal, size_t index,
-                      bool is_forward, struct fault *fault) {
-    bool keeps = journal->kind == JOURNAL_KEEP;
+static void tidy_entry(const struct journal *journal, size_t index,
+                       bool is_forward) {
     struct entry_paths paths;
-    int result = QRES_OK;
 
     locate_entry(journal, index, &paths);
-    if (is_forward) {
-        result =
-            version_prune(paths.file, keeps ? &paths.version : NULL, fault);
-    } else if (keeps) {
+    if (!is_forward && journal->kind == JOURNAL_KEEP) {
         (void)platform_unlink(paths.backup);
-        remove_empty_parents(
-            paths.backup,
-            (size_t)(platform_base_name(paths.file) - paths.file));
     }
+    version_tidy(paths.file);
     if (!platform_exists(paths.file)) {
         remove_empty_parents(paths.file, strlen(journal->root));
     }
-    return result < 0 ? result : QRES_OK;
 }
 
 static int remove_journal(const struct journal *journal, struct fault *fault) {
@@ -180,10 +183,10 @@ static int remove_journal(const struct journal *journal, struct fault *fault) {
 static int end_change(const struct journal *journal, bool is_forward,
                       struct fault *fault) {
     for (size_t i = 0; i < journal->entries.count; i++) {
-        RETURN_IF_ERROR(tidy_entry(journal, i, is_forward, fault));
+        tidy_entry(journal, i, is_forward);
     }
     if (is_forward && journal->kind == JOURNAL_DISCARD) {
-        int count = version_erase_all(journal->root, fault);
+        int count = version_prune(journal->root, VERSION_ALL, fault);
 
         RETURN_IF_ERROR(count < 0 ? count : QRES_OK);
     }
@@ -209,45 +212,58 @@ static void remove_work(const char *root) {
     }
     dir_list_close(&list);
     (void)platform_rmdir(work);
-    (void)platform_rmdir(undo);
 }
 
 /* ---- the journal -------------------------------------------------------- */
 
+/*
+ * The lock of a directory would not reach other clients of a network share.
+ * The file is removed with the lock, so a writer that waited tries again.
+ */
 static int lock_root(struct journal *journal, const char *root,
                      struct fault *fault) {
-    size_t size = strlen(root);
-    bool has_slash = size != 0 && platform_is_separator(root[size - 1]);
+    const char *path = STATE_PATH("%s" JOURNAL_LOCK, root);
 
     journal->lock = -1;
-    journal->root = platform_use_slashes(
-        strdup(STATE_PATH("%s%s", root, has_slash ? "" : "/")));
+    journal->root = strdup(root);
     RETURN_IF_ERROR(journal->root != NULL ? QRES_OK : QRES_E_MEMORY);
-    journal->lock = platform_lock_directory(root, PLATFORM_LOCK_TRY);
-    return journal->lock < 0 && errno == EAGAIN
-               ? fault_set(fault, QRES_E_IO,
-                           "another merge is changing %.120s; retry when it "
-                           "has finished",
-                           root)
-               : QRES_OK; /* some file systems have no locks */
+    while (journal->lock < 0) {
+        int fd;
+
+        RETURN_IF_ERROR(version_make_parents(path, fault));
+        fd = platform_open(path, PLATFORM_READ_WRITE | PLATFORM_CREATE);
+        if (fd < 0 && errno == EACCES) { /* it may be another user's */
+            fd = platform_open(path, PLATFORM_READ);
+            errno = EACCES;
+        }
+        if (fd < 0) {
+            RETURN_IF_ERROR(
+                errno == ENOENT && platform_exists(root)
+                    ? QRES_OK
+                    : fault_system(fault, "cannot create " JOURNAL_LOCK));
+        } else if ((lock_wait(fd, PLATFORM_LOCK_TRY) == 0 ||
+                    lock_wait_fault(fault, root) == QRES_OK) &&
+                   folder_has_file(fd, path)) {
+            journal->lock = fd;
+        } else {
+            (void)platform_close(fd);
+            RETURN_IF_ERROR(fault->result);
+        }
+    }
+    return QRES_OK;
 }
 
 int journal_open(struct journal *journal, const char *root,
                  struct fault *fault) {
-    char work[STATE_PATH_SIZE];
-
     RETURN_IF_ERROR(lock_root(journal, root, fault));
-    (void)state_path(work, "%s" WORK_NAME, journal->root);
-    RETURN_IF_ERROR(version_make_parents(work, fault));
     /* It bypasses the permissions of subdirectories, so it is private. */
-    journal->has_work = platform_mkdir(work, 0700) == 0;
-    if (!journal->has_work) {
-        int result = fault_system(fault, "cannot create " WORK_NAME);
-
-        (void)platform_rmdir(STATE_PATH("%s" UNDO_DIRECTORY, journal->root));
-        return result;
-    }
-    return QRES_OK;
+    journal->has_work =
+        platform_mkdir(STATE_PATH("%s" WORK_NAME, root), 0700) == 0;
+    return journal->has_work
+               ? QRES_OK
+               : fault_system(fault, errno == EEXIST
+                                         ? "a merge was interrupted; retry"
+                                         : "cannot create " WORK_NAME);
 }
 
 char *journal_next_path(char out[STATE_PATH_SIZE],
@@ -257,13 +273,11 @@ char *journal_next_path(char out[STATE_PATH_SIZE],
 }
 
 int journal_add(struct journal *journal, const char *name,
-                struct dataset_stamp before, struct dataset_stamp after) {
+                struct journal_entry entry) {
     RETURN_IF_ERROR(ARRAY_RESERVE(&journal->entries, 1));
-    journal->entries.items[journal->entries.count] =
-        (struct journal_entry){strdup(name), before, after};
-    return journal->entries.items[journal->entries.count++].name != NULL
-               ? QRES_OK
-               : QRES_E_MEMORY;
+    entry.name = strdup(name);
+    journal->entries.items[journal->entries.count++] = entry;
+    return entry.name != NULL ? QRES_OK : QRES_E_MEMORY;
 }
 
 static int pack_journal(const struct journal *journal,
@@ -272,43 +286,64 @@ static int pack_journal(const struct journal *journal,
     RETURN_IF_ERROR(qres_buffer_varint(out, journal->change));
     for (size_t i = 0; i < journal->entries.count; i++) {
         const struct journal_entry *entry = &journal->entries.items[i];
+        const uint64_t numbers[] = {entry->before.size,
+                                    entry->before.checksum,
+                                    entry->after.size,
+                                    entry->after.checksum,
+                                    entry->effect.action,
+                                    entry->effect.removed_rows,
+                                    entry->effect.added_rows,
+                                    (uint64_t)entry->effect.first_s,
+                                    (uint64_t)entry->effect.last_s};
 
-        RETURN_IF_ERROR(qres_buffer_varint(out, entry->before.size));
-        RETURN_IF_ERROR(qres_buffer_varint(out, entry->before.checksum));
-        RETURN_IF_ERROR(qres_buffer_varint(out, entry->after.size));
-        RETURN_IF_ERROR(qres_buffer_varint(out, entry->after.checksum));
+        for (size_t k = 0; k < sizeof numbers / sizeof *numbers; k++) {
+            RETURN_IF_ERROR(qres_buffer_varint(out, numbers[k]));
+        }
         RETURN_IF_ERROR(qres_buffer_put_sized(out, (const uint8_t *)entry->name,
                                               strlen(entry->name)));
     }
     return QRES_OK;
 }
 
+static struct journal_entry unpack_entry(struct qres_reader *in,
+                                         bool has_effect) {
+    struct journal_entry entry = {0};
+
+    entry.before.size = qres_reader_varint(in);
+    entry.before.checksum = (uint32_t)qres_reader_varint(in);
+    entry.after.size = qres_reader_varint(in);
+    entry.after.checksum = (uint32_t)qres_reader_varint(in);
+    if (has_effect) {
+        entry.effect.action = qres_reader_varint(in);
+        entry.effect.removed_rows = qres_reader_varint(in);
+        entry.effect.added_rows = qres_reader_varint(in);
+        entry.effect.first_s = qres_int64(qres_reader_varint(in));
+        entry.effect.last_s = qres_int64(qres_reader_varint(in));
+    }
+    return entry;
+}
+
 /* No name may lead out of the directory. */
-static int unpack_journal(struct journal *journal, struct qres_cell payload) {
+static int unpack_journal(struct journal *journal, struct qres_cell payload,
+                          bool has_effects) {
     struct qres_reader in;
 
     qres_reader_init(&in, payload.text, payload.size);
     journal->kind = (char)qres_reader_size(&in, 127);
     journal->change = qres_reader_varint(&in);
     while (in.error == QRES_OK && in.position < in.size) {
+        const struct journal_entry entry = unpack_entry(&in, has_effects);
+        size_t size = (size_t)qres_reader_size(&in, DATASET_PATH_SIZE);
+        const uint8_t *text = qres_reader_bytes(&in, size);
         char name[STATE_PATH_SIZE];
-        struct dataset_stamp stamps[2];
-        const uint8_t *text;
-        size_t size;
 
-        for (size_t i = 0; i < 2; i++) {
-            stamps[i].size = qres_reader_varint(&in);
-            stamps[i].checksum = (uint32_t)qres_reader_varint(&in);
-        }
-        size = (size_t)qres_reader_size(&in, DATASET_PATH_SIZE);
-        text = qres_reader_bytes(&in, size);
         if (in.error != QRES_OK ||
             strstr(platform_use_slashes(state_path(name, "/%.*s", (int)size,
                                                    (const char *)text)),
                    "/../") != NULL) {
             return QRES_E_DATA;
         }
-        RETURN_IF_ERROR(journal_add(journal, name + 1, stamps[0], stamps[1]));
+        RETURN_IF_ERROR(journal_add(journal, name + 1, entry));
     }
     return in.error == QRES_OK && (journal->kind == JOURNAL_KEEP ||
                                    journal->kind == JOURNAL_DISCARD ||
@@ -328,6 +363,27 @@ static int write_journal(const struct journal *journal, struct fault *fault) {
     }
     qres_buffer_free(&payload);
     return result;
+}
+
+static int read_journal(struct journal *journal, const char *path,
+                        struct fault *fault) {
+    struct qres_buffer payload = {0};
+    int result = checked_file_read(path, JOURNAL_MAGIC, &payload, fault);
+    bool is_old = result == QRES_E_DATA;
+
+    if (is_old) {
+        result = checked_file_read(path, OLD_MAGIC, &payload, fault);
+    }
+    if (result == QRES_OK) {
+        result = unpack_journal(journal, qres_buffer_view(&payload), !is_old);
+    }
+    qres_buffer_free(&payload);
+    return result == QRES_OK
+               ? QRES_OK
+               : fault_set(fault, result,
+                           "the journal of an interrupted merge is unreadable; "
+                           "remove %.90s, and repeat that merge",
+                           path);
 }
 
 static bool has_journal(const struct journal *journal) {
@@ -365,7 +421,11 @@ void journal_close(struct journal *journal) {
         remove_work(journal->root);
     }
     if (journal->root != NULL && journal->lock >= 0) {
+        (void)platform_unlink(STATE_PATH("%s" JOURNAL_LOCK, journal->root));
         (void)platform_close(journal->lock);
+    }
+    if (journal->root != NULL) {
+        (void)platform_rmdir(STATE_PATH("%s" UNDO_DIRECTORY, journal->root));
     }
     for (size_t i = 0; i < journal->entries.count; i++) {
         free(journal->entries.items[i].name);
@@ -412,28 +472,21 @@ static int recover_root(struct merge_job *merge, const char *root,
                         enum journal_outcome *outcome) {
     const char *path = STATE_PATH("%s" JOURNAL_NAME, root);
     struct fault *fault = &merge->fault;
-    struct qres_buffer payload = {0};
     struct journal journal = {0};
     int result = lock_root(&journal, root, fault);
+    /* A merge that was running has cleaned up. */
+    bool is_interrupted = result == QRES_OK &&
+                          (has_journal(&journal) ||
+                           platform_exists(STATE_PATH("%s" WORK_NAME, root)));
 
-    *outcome = JOURNAL_ROLLED_BACK;
-    journal.has_work = result == QRES_OK;
-    if (result == QRES_OK && platform_exists(path)) {
-        result = checked_file_read(path, JOURNAL_MAGIC, &payload, fault);
-        if (result == QRES_OK) {
-            result = unpack_journal(&journal, qres_buffer_view(&payload));
-        }
-        result = result == QRES_OK
-                     ? resume_change(&journal, outcome, fault)
-                     : fault_set(fault, result,
-                                 "the journal of an interrupted merge is "
-                                 "unreadable; remove %.90s, and repeat that "
-                                 "merge",
-                                 path);
+    journal.has_work = is_interrupted;
+    *outcome = is_interrupted ? JOURNAL_ROLLED_BACK : *outcome;
+    if (is_interrupted && has_journal(&journal) &&
+        (result = read_journal(&journal, path, fault)) == QRES_OK) {
+        result = resume_change(&journal, outcome, fault);
     }
-    qres_buffer_free(&payload);
     journal_close(&journal);
-    if (result == QRES_OK) {
+    if (result == QRES_OK && is_interrupted) {
         const struct qres_file reporter = {.options = merge->request.options,
                                            .name = STATE_PATH("%s", root)};
 
@@ -458,7 +511,8 @@ int journal_recover(struct merge_job *merge, const char *path,
     }
     result = result == QRES_OK ? dataset_list_ancestors(path, &roots) : result;
     for (size_t i = 0; result == QRES_OK && i < roots.count; i++) {
-        if (dataset_has_leftover(roots.items[i], WORK_NAME, &own) ||
+        if (dataset_has_leftover(roots.items[i], JOURNAL_LOCK, &own) ||
+            dataset_has_leftover(roots.items[i], WORK_NAME, &own) ||
             dataset_has_leftover(roots.items[i], JOURNAL_NAME, &own)) {
             result = recover_root(merge, roots.items[i], outcome);
         }

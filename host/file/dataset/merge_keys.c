@@ -59,6 +59,58 @@ struct qres_cell key_cursor_cell(const struct key_cursor *cursor,
                      " \t", " \t");
 }
 
+/* A file that lacks a label has nulls in it. */
+int series_walk_open(struct series_walk *cursor, struct merge_job *merge,
+                     const struct qres_file *file) {
+    struct u32_array present = {0};
+    int result = merge_series_locate(merge->series, file, &cursor->fields);
+
+    cursor->file = file;
+    for (size_t i = 0; result == QRES_OK && i < cursor->fields.count; i++) {
+        if (cursor->fields.items[i] != COLUMN_NONE) {
+            result = ARRAY_PUSH(&present, cursor->fields.items[i]);
+        } else if (merge->series->is_keyed) {
+            result = fault_set(&merge->fault, QRES_E_DATA,
+                               "lacks the key column \"%.80s\"; add it",
+                               merge->series->columns.items[i].name);
+        }
+    }
+    if (result == QRES_OK) {
+        result = key_cursor_open(&cursor->cells, file, &present, &merge->fault);
+    }
+    ARRAY_FREE(&present);
+    return result;
+}
+
+int series_walk_next(struct series_walk *cursor, struct merge_job *merge,
+                     uint64_t *series) {
+    uint32_t index = 0;
+    bool more = true;
+
+    RETURN_IF_ERROR(key_cursor_next(&cursor->cells, &more, &merge->fault));
+    RETURN_IF_ERROR(more ? QRES_OK : QRES_E_END);
+    *series = 0;
+    for (uint32_t i = 0; i < cursor->fields.count; i++) {
+        if (cursor->fields.items[i] != COLUMN_NONE) {
+            *series += merge_series_hash_cell(
+                merge->series, i, cursor->file, cursor->fields.items[i],
+                key_cursor_cell(&cursor->cells, index++));
+        }
+    }
+    return QRES_OK;
+}
+
+void series_walk_close(struct series_walk *cursor) {
+    qres_rows_close(cursor->cells.rows);
+    ARRAY_FREE(&cursor->fields);
+}
+
+bool merge_are_siblings(const char *a, const char *b) {
+    size_t size = (size_t)(platform_base_name(a) - a);
+
+    return platform_base_name(b) == b + size && strncmp(a, b, size) == 0;
+}
+
 const char *merge_path_value(const char *path, const char *name,
                              struct key_reader *reader) {
     reader->rest = path;
@@ -79,6 +131,11 @@ uint32_t merge_find_key_field(const struct qres_file *file, const char *key) {
         }
     }
     return COLUMN_NONE;
+}
+
+uint64_t merge_hash(uint64_t seed, struct qres_cell text) {
+    return (uint64_t)hash_bytes(seed * HASH_MULTIPLIER, text) << 32 |
+           hash_bytes(~seed * HASH_MULTIPLIER, text);
 }
 
 struct qres_cell merge_normalize_key(struct qres_cell value,
@@ -219,31 +276,6 @@ bool merge_find_path_key(const char *target, const char *name,
     found = merge_path_value(place, name, &reader);
     (void)snprintf(value, DATASET_PATH_SIZE, "%s", found != NULL ? found : "");
     return found != NULL;
-}
-
-void merge_list_stored_keys(const struct merge_job *merge, char *out) {
-    const char *new_path = merge_share_of(merge)->new_path;
-    char *end = out;
-
-    for (const char *at = merge->request.plan.key; at != NULL;) {
-        size_t size = strcspn(at, ",");
-        char value[DATASET_PATH_SIZE];
-        char *name = end + (end != out);
-
-        memcpy(name, at, size);
-        name[size] = '\0';
-        if (merge->request.plan.partitioning == QRES_PARTITIONS_NONE ||
-            merge_find_key_field(merge->first, name) != COLUMN_NONE ||
-            !merge_find_path_key(new_path != NULL ? new_path : merge->target,
-                                 name, value)) {
-            if (name != out) {
-                *end = ',';
-            }
-            end = name + size;
-        }
-        at = at[size] != '\0' ? at + size + 1 : NULL;
-    }
-    *end = '\0';
 }
 
 bool merge_keys_match(const char *a, const char *b) {

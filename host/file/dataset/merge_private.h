@@ -8,6 +8,7 @@
 
 #include "file_dataset_private.h"
 #include "merge_input.h"
+#include "merge_series.h"
 
 /* ==== Merge state ========================================================= */
 
@@ -17,20 +18,7 @@
  * two, merge_rows.c selects and orders the rows as opaque bytes.
  */
 
-/* An interval between two new rows that is far longer than the usual one. */
-struct merge_gap {
-    int64_t from_ns;
-    int64_t to_ns;
-};
-
-/* The instants that the rows of one input cover. */
-struct merge_period {
-    int64_t first_ns;
-    int64_t last_ns;
-    ARRAY(struct merge_gap) gaps;
-};
-
-ARRAY_STRUCT(merge_periods, struct merge_period);
+#define MERGE_SECOND_NS INT64_C(1000000000)
 
 /* An input of a merge within a directory: a stored file, or some new rows. */
 struct merge_member {
@@ -43,8 +31,8 @@ struct merge_member {
     struct u64_array duplicates;
     uint64_t probed_rows;
     /* New rows that an update offers to several files: */
-    uint32_t *owners; /* [rows] the `number` of the matching file; or NULL */
-    uint32_t home;    /* that of the last file, which adds the others */
+    bool *is_matched; /* [rows] by one of them; or NULL */
+    uint32_t home;    /* the `number` of the last one, which adds the others */
 };
 
 struct merge_row;
@@ -71,10 +59,18 @@ struct merge_share {
     /* The path that the result will have, if the first input is only a model
      * for its columns and format; or NULL. */
     const char *new_path;
-    const struct merge_periods *periods; /* that are replaced; or NULL */
-    struct table_plan *plan;             /* of the directory; or NULL */
-    uint32_t number;                     /* of the target, from 1 */
-    unsigned date_orders;                /* of the directory, a bit each */
+    /* Of the directory, with all new rows; NULL unless rows are removed. */
+    struct merge_series *series;
+    uint64_t partition; /* of the target, as `series` knows it */
+    /* Is told of each stored row that a new one replaces; or NULL. */
+    int (*on_replaced)(void *context, uint32_t number,
+                       const struct merge_row *row);
+    void *context;
+    const struct qres_buffer
+        *sources;            /* the note of a compacted file; or NULL */
+    struct table_plan *plan; /* of the directory; or NULL */
+    uint32_t number;         /* of the target, from 1 */
+    unsigned date_orders;    /* of the directory, a bit each */
 };
 
 /* The row groups of the first input. Zeroed: all are encoded again. */
@@ -107,7 +103,11 @@ struct merge_job {
     struct table_plan plan; /* of the last run or part that was encoded */
     struct row_queue rows;  /* see merge_select_rows */
     struct merge_groups groups;
-    struct merge_periods periods; /* of the further inputs */
+    struct merge_series *series; /* `own_series`, or that of the share */
+    struct merge_series own_series;
+    struct string_array
+        listed;               /* the files of `root` to change; or empty: all */
+    uint64_t listed_identity; /* the sum of dataset_identify over the inputs */
     struct time_span deleted;
     uint64_t added_rows;
     uint64_t progress[2]; /* done and total, in a change to a directory */
@@ -117,11 +117,14 @@ struct merge_job {
         needs_encoding; /* the types have changed, so groups cannot be copied */
     struct dataset_stamp stamp; /* of the result */
     bool is_reordered;
-    bool needs_index;   /* a later input has an index that is data */
-    bool ignores_clock; /* a column of times of day is not in the timestamp */
+    bool has_other_rows; /* than before, or in another order */
+    bool has_data_index; /* an input has an unnamed index that is no range */
+    bool ignores_clock;  /* a column of times of day is not in the timestamp */
     /* See merge_note_input: */
     struct merge_times times;
-    bool is_key[QRES_COLUMNS_MAX]; /* of an update, besides the timestamp */
+    struct u32_array key_fields; /* of the first input, by column of `series` */
+    struct u32_array key_places; /* the same in the result; or COLUMN_NONE */
+    bool is_key[QRES_COLUMNS_MAX]; /* the columns in `key_places` */
     uint32_t first_places[QRES_COLUMNS_MAX];
     const char *partial_path; /* the first input that lacks columns; or NULL */
     const char *lacked_name;
@@ -140,8 +143,14 @@ int merge_check_neighbours(struct merge_job *merge);
 bool merge_are_in_one_table(const char *a, const char *b);
 /* The options of the request, for a step that reports to this merge. */
 struct qres_options merge_relay_options(struct merge_job *merge);
-/* Whether a file or directory is in the archive of a recorder. */
-bool merge_is_recorded(const char *path);
+/* Whether the inputs were listed in directories that no key tells apart. */
+bool merge_spans_directories(const struct merge_job *merge);
+/* The sum of dataset_identify over the inputs that are not the target. */
+uint64_t merge_identify_inputs(const struct merge_job *merge);
+/* Sets `root` and `listed` if the request deletes from each of several files. */
+int merge_list_targets(struct merge_job *merge);
+/* Refuses a file or directory in the archive of a recorder. */
+int merge_refuse_recorded(struct merge_job *merge, const char *path);
 
 /* ---- merge_job.c -------------------------------------------------------- */
 
@@ -149,8 +158,8 @@ bool merge_is_recorded(const char *path);
 int merge_note_spelling(struct merge_job *merge,
                         const struct column_union *names, uint32_t column,
                         const char *name);
-/* Whether the previous version is to be kept. */
-bool merge_keeps_previous(const struct merge_job *merge);
+/* After the result is written: whether it is more than a repack. */
+bool merge_changes_rows(const struct merge_job *merge);
 /* Keeps a warning until the commit. Returns 0 or QRES_E_MEMORY. */
 int merge_notice(struct merge_job *merge, const char *format, ...)
     PRINTF_LIKE(2, 3);
@@ -179,6 +188,11 @@ static inline bool merge_removes_rows(const struct merge_job *merge) {
            merge->request.plan.range_action != QRES_RANGE_NONE;
 }
 
+static inline bool merge_has_range(const struct merge_job *merge) {
+    return merge->request.plan.start != NULL ||
+           merge->request.plan.stop != NULL;
+}
+
 static inline bool merge_has_time_options(const struct merge_job *merge) {
     return merge->request.options.time != NULL ||
            merge->request.options.time_format != NULL;
@@ -198,14 +212,16 @@ static inline bool merge_edits_rows(const struct merge_job *merge) {
 /* ---- merge_rows.c ------------------------------------------------------- */
 
 #define MERGE_PROGRESS_ROWS 65536
+#define MERGE_NO_NEW_TIMES                                                     \
+    "no new row has a valid timestamp; check the new files, or delete the "    \
+    "range instead of replacing it"
 /* Reads any Unix time as its plain number. */
 #define MERGE_COUNT_FORMAT "%9s"
 
 struct merge_row {
     struct qres_cell bytes; /* equal for duplicates */
-    size_t ignored_size;    /* final bytes, which hold `label` */
-    uint32_t label; /* an unnamed index plus 1, or 0; spec/inference.md 9.1 */
-    struct qres_cell key_cells; /* equal if the columns of `is_key` are */
+    size_t ignored_size;    /* final bytes, which hold an unnamed index */
+    uint64_t series; /* the sum of merge_series_hash over its key columns */
     size_t input;
     uint64_t position; /* in a member: among its well-formed rows */
     /* If not 0, it stands for the rows of a row group that is copied. */
@@ -259,7 +275,7 @@ void merge_describe_deletion(struct merge_job *merge,
 /* The `origin` of a queued row that has the index of a copied row group. */
 #define MERGE_COPIED_GROUP 1
 
-/* ---- merge_periods.c ---------------------------------------------------- */
+/* ---- merge_range.c ------------------------------------------------------ */
 
 /* Parses the plan's time range. An absent bound stays zeroed. */
 int merge_parse_range(struct merge_job *merge, const char *format,
@@ -268,23 +284,6 @@ int merge_parse_range(struct merge_job *merge, const char *format,
 bool merge_range_overlaps(const struct qres_merge_plan *plan,
                           const struct qres_moment range[2],
                           const struct group_times *times);
-int merge_add_instant(struct time_array *instants,
-                      const struct qres_moment *moment);
-/* Sorts the instants, and adds their period unless there are none. */
-int merge_periods_add(struct merge_periods *periods,
-                      struct time_array *instants);
-bool merge_periods_overlap(const struct merge_periods *periods,
-                           const struct qres_moment *first,
-                           const struct qres_moment *last);
-/* The gap that contains a moment, unless another period covers it; or NULL. */
-const struct merge_gap *
-merge_periods_find_gap(const struct merge_periods *periods,
-                       const struct qres_moment *moment);
-void merge_periods_free(struct merge_periods *periods);
-/* Refuses a replacement that would delete rows within such a gap. */
-int merge_refuse_gap(struct merge_job *merge, const struct merge_gap *gap);
-/* Refuses one without a range if far fewer rows come than go. */
-int merge_check_ratio(struct merge_job *merge, uint64_t added);
 
 /* ---- merge_groups.c ----------------------------------------------------- */
 
@@ -333,18 +332,42 @@ int key_cursor_next(struct key_cursor *cursor, bool *more, struct fault *fault);
 /* Empty for null. */
 struct qres_cell key_cursor_cell(const struct key_cursor *cursor,
                                  uint32_t index);
+
+/* Reads the `series` of each row of a file. Zeroed: it is always 0. */
+struct series_walk {
+    struct key_cursor cells;
+    const struct qres_file *file;
+    struct u32_array fields;
+};
+
+/* Close the cursor in any case. */
+int series_walk_open(struct series_walk *cursor, struct merge_job *merge,
+                     const struct qres_file *file);
+int series_walk_next(struct series_walk *cursor, struct merge_job *merge,
+                     uint64_t *series);
+void series_walk_close(struct series_walk *cursor);
+
+/* Whether two paths differ only in their last components. */
+bool merge_are_siblings(const char *a, const char *b);
 /* The value of the outermost directory with this key, "" for null; or NULL. */
 const char *merge_path_value(const char *path, const char *name,
                              struct key_reader *reader);
 /* The field that is named like a partition key; or COLUMN_NONE. */
 uint32_t merge_find_key_field(const struct qres_file *file, const char *key);
+/* 64 bits, so that different texts never have the same one in practice. */
+uint64_t merge_hash(uint64_t seed, struct qres_cell text);
+
+static inline uint64_t merge_hash_row(const struct merge_row *row) {
+    return merge_hash(0,
+                      (struct qres_cell){row->bytes.text,
+                                         row->bytes.size - row->ignored_size});
+}
+
 /* One form for equal values of a key, such as 06 and 6.0; it may be `out`. */
 struct qres_cell merge_normalize_key(struct qres_cell value,
                                      char out[MERGE_KEY_SIZE]);
 /* Sets `path_keys` of the further inputs, and checks their values. */
 int merge_find_path_keys(struct merge_job *merge);
-/* Copies the plan's `key` without the partition keys that the path supplies. */
-void merge_list_stored_keys(const struct merge_job *merge, char *out);
 bool merge_is_path_key(const struct u32_array *path_keys, uint32_t field);
 
 /* ---- merge_update.c ----------------------------------------------------- */
@@ -402,7 +425,6 @@ struct typed_merge {
     merge_visit *visit;
     void *visitor;
     struct qres_buffer record;
-    struct qres_buffer key_cells;
     struct typed_packer packer;
 };
 

@@ -13,7 +13,6 @@
 #include "files_rows.h"
 
 #define CALENDAR_TEXT_SIZE 40
-#define NEW_FILE_NAME      "part-0.qres"
 #define KEY_COUNT_MAX      16
 
 /* The value of each key of the directory; empty: null. */
@@ -30,6 +29,7 @@ struct input_router {
     uint32_t columns[KEY_COUNT_MAX]; /* in the cursor; or COLUMN_NONE */
     bool is_derived[KEY_COUNT_MAX];  /* from the timestamp */
     struct key_cursor cursor;
+    struct series_walk series;
     struct qres_buffer name;
     struct name_table sets; /* of files, as arrays of their numbers */
 };
@@ -234,7 +234,7 @@ static int identify(struct routes *routes, const struct key_values *values,
 static int identify_series(struct routes *routes,
                            const struct key_values *values,
                            struct qres_buffer *name, uint32_t *number) {
-    struct routed_series fresh = {.from_ns = 1};
+    struct routed_series fresh = ROUTED_SERIES_INIT;
 
     RETURN_IF_ERROR(
         identify(routes, values, &routes->series_names, name, number));
@@ -281,7 +281,7 @@ int routes_group_files(struct routes *routes) {
         result = group_file(routes, i, &name);
     }
     qres_buffer_free(&name);
-    return result;
+    return result == QRES_OK ? routes_find_twins(routes) : result;
 }
 
 /* ---- the files of a row ------------------------------------------------- */
@@ -300,7 +300,7 @@ static void narrow_range(struct routed_series *series, int64_t instant,
 }
 
 /* The result is kept, because the next row usually has the same. */
-static int locate_instant(struct routes *routes, uint32_t number,
+int routes_locate_instant(struct routes *routes, uint32_t number,
                           int64_t instant) {
     struct routed_series *series = &routes->series.items[number];
     int64_t before = INT64_MIN;
@@ -313,16 +313,11 @@ static int locate_instant(struct routes *routes, uint32_t number,
     series->to_ns = INT64_MAX;
     series->covering.count = 0;
     series->neighbours[0] = series->neighbours[1] = NAME_NONE;
-    for (uint32_t i = 0; i < routes->dataset->files.count; i++) {
-        const struct routed_file *file = &routes->files.items[i];
-        int64_t first;
-        int64_t last;
+    for (size_t k = 0; k < series->files.count; k++) {
+        uint32_t i = series->files.items[k];
+        int64_t first = qres_moment_utc(&routes->files.items[i].span.first);
+        int64_t last = qres_moment_utc(&routes->files.items[i].span.last);
 
-        if (file->series != number || file->span.known == 0) {
-            continue;
-        }
-        first = qres_moment_utc(&file->span.first);
-        last = qres_moment_utc(&file->span.last);
         narrow_range(series, instant, first, last);
         if (first <= instant && instant <= last) {
             RETURN_IF_ERROR(ARRAY_PUSH(&series->covering, i));
@@ -334,6 +329,7 @@ static int locate_instant(struct routes *routes, uint32_t number,
             series->neighbours[1] = i;
         }
     }
+    ARRAY_SORT(&series->covering, compare_u32s);
     return QRES_OK;
 }
 
@@ -437,9 +433,10 @@ static int derive_values(struct input_router *router,
 
 /* For a row within no file: the nearest one of its partition, or a new one. */
 static int choose_file(struct input_router *router, const struct merge_row *row,
-                       uint32_t series, int64_t instant, uint32_t *chosen) {
+                       uint32_t series, const uint32_t sides[2],
+                       uint32_t *chosen) {
+    int64_t instant = row->has_time ? qres_moment_utc(&row->moment) : INT64_MAX;
     struct routes *routes = router->routes;
-    const uint32_t *sides = routes->series.items[series].neighbours;
     const struct routed_file *files = routes->files.items;
     bool fits[2];
     uint32_t partition;
@@ -471,9 +468,11 @@ static int choose_file(struct input_router *router, const struct merge_row *row,
     return add_new_file(router, partition, series);
 }
 
-static int read_row_values(struct input_router *router) {
+static int read_row_values(struct input_router *router, uint64_t *series) {
     bool more = true;
 
+    RETURN_IF_ERROR(
+        series_walk_next(&router->series, router->routes->merge, series));
     RETURN_IF_ERROR(
         key_cursor_next(&router->cursor, &more, &router->routes->merge->fault));
     RETURN_IF_ERROR(more ? QRES_OK : QRES_E_DATA);
@@ -486,15 +485,18 @@ static int read_row_values(struct input_router *router) {
     return QRES_OK;
 }
 
-static int route_row(void *context, const struct merge_row *row,
+static int route_row(void *context, const struct merge_row *given,
                      int64_t *part) {
     struct input_router *router = context;
+    struct merge_row keyed = *given;
+    const struct merge_row *row = &keyed;
     struct routes *routes = router->routes;
     int64_t instant = row->has_time ? qres_moment_utc(&row->moment) : INT64_MAX;
     struct routed_series *series;
     const uint32_t *files;
     size_t count = 1;
     uint32_t number;
+    uint32_t own;
     uint32_t chosen;
 
     if (row->is_malformed) {
@@ -505,20 +507,24 @@ static int route_row(void *context, const struct merge_row *row,
                                "has malformed rows, which belong to no file of "
                                "the directory; correct or remove them");
     }
-    RETURN_IF_ERROR(read_row_values(router));
+    RETURN_IF_ERROR(read_row_values(router, &keyed.series));
     RETURN_IF_ERROR(
         identify_series(routes, &router->values, &router->name, &number));
-    RETURN_IF_ERROR(locate_instant(routes, number, instant));
-    series = &routes->series.items[number];
-    if (merge_has_sort_key(row)) {
-        routes->timed_rows++;
-        RETURN_IF_ERROR(merge_add_instant(&series->instants, &row->moment));
+    RETURN_IF_ERROR(routes_find_series(routes, number, row, &own));
+    RETURN_IF_ERROR(routes_locate_instant(routes, own, instant));
+    series = &routes->series.items[own];
+    if (merge_has_sort_key(row) && merge_corrects_rows(routes->merge)) {
+        RETURN_IF_ERROR(merge_series_add(routes->merge->series,
+                                         routes_partition_of(number),
+                                         routes->input_count, row));
     }
     if (series->covering.count == 0) {
         if (merge_has_sort_key(row)) {
-            time_span_include(&series->added, &row->moment);
+            time_span_include(&routes->series.items[number].added,
+                              &row->moment);
         }
-        RETURN_IF_ERROR(choose_file(router, row, number, instant, &chosen));
+        RETURN_IF_ERROR(
+            choose_file(router, row, number, series->neighbours, &chosen));
         files = &chosen;
     } else {
         /* Only an update must look for the row in each of these files. */
@@ -557,8 +563,8 @@ static int add_piece(void *context, int64_t part, uint64_t offset,
         piece->home = file + 1;
     }
     if (set.size > sizeof file) {
-        piece->owners = calloc((size_t)row_count + 1, sizeof *piece->owners);
-        return piece->owners != NULL ? QRES_OK : QRES_E_MEMORY;
+        piece->is_matched = calloc((size_t)row_count + 1, sizeof(bool));
+        return piece->is_matched != NULL ? QRES_OK : QRES_E_MEMORY;
     }
     return QRES_OK;
 }
@@ -624,12 +630,13 @@ static int divide_input(struct input_router *router, struct qres_file **file,
 
     dataset_mute(&muted);
     muted.memory_max = 0; /* it limits the sort, not a row group */
-    if (routes->keys.count != 0) {
+    if (routes->keys.count != 0 || merge->series->columns.count != 0) {
         muted.hints = merge_survey(router->path).is_stored ? NULL : muted.hints;
         *file = files_open(router->path, &muted, &merge->fault);
         RETURN_IF_ERROR(merge->fault.result);
         RETURN_IF_ERROR(files_know(*file, &merge->fault));
         RETURN_IF_ERROR(find_key_sources(router, *file, fields));
+        RETURN_IF_ERROR(series_walk_open(&router->series, merge, *file));
     }
     /* A few corrections are no basis for choosing the timestamp columns. */
     if (request.options.time == NULL && routes->time_name[0] != '\0') {
@@ -655,12 +662,8 @@ int routes_add_input(struct routes *routes, const char *path) {
 
     routes->merge->blamed = path;
     result = result == QRES_OK ? divide_input(&router, &file, &fields) : result;
-    for (size_t i = 0; result == QRES_OK && i < routes->series.count; i++) {
-        struct routed_series *series = &routes->series.items[i];
-
-        result = merge_periods_add(&series->periods, &series->instants);
-        ARRAY_FREE(&series->instants);
-    }
+    routes->input_count++;
+    series_walk_close(&router.series);
     qres_rows_close(router.cursor.rows);
     qres_file_close(file);
     ARRAY_FREE(&fields);
@@ -700,15 +703,15 @@ void routes_close(struct routes *routes) {
         ARRAY_FREE(&routes->files.items[i].pieces);
     }
     for (size_t i = 0; i < routes->series.count; i++) {
-        merge_periods_free(&routes->series.items[i].periods);
-        ARRAY_FREE(&routes->series.items[i].instants);
+        ARRAY_FREE(&routes->series.items[i].files);
         ARRAY_FREE(&routes->series.items[i].covering);
     }
     for (size_t i = 0; i < routes->pieces.count; i++) {
         ARRAY_FREE(&routes->pieces.items[i].duplicates);
-        free(routes->pieces.items[i].owners);
+        free(routes->pieces.items[i].is_matched);
     }
     ARRAY_FREE(&routes->files);
+    ARRAY_FREE(&routes->by_time);
     ARRAY_FREE(&routes->keys);
     ARRAY_FREE(&routes->series);
     ARRAY_FREE(&routes->pieces);

@@ -16,16 +16,21 @@ struct routed_file {
     struct time_span span;
     uint64_t row_count;
     uint64_t size;
+    uint32_t dialect; /* see merge_checksum_dialect */
     bool may_be_in_range;
     bool has_timeless_rows;
     struct u32_array pieces; /* in the order of the inputs */
 };
 
-/* The files whose partition keys agree, except for those of the calendar. */
+/*
+ * The files whose partition keys agree, except for those of the calendar. If
+ * they cover one period, those with each value of the key are a series as well.
+ */
 struct routed_series {
-    struct merge_periods periods; /* of its new rows */
-    struct time_array instants;   /* of those in the current input */
-    struct time_span added;       /* those that are within none of its files */
+    struct u32_array files; /* those with timestamps, by their first one */
+    uint32_t twins[2];      /* two that cover one period; or NAME_NONE */
+    bool is_split;          /* some twins are in different directories */
+    struct time_span added; /* those that are within none of its files */
     uint32_t family; /* also ignores keys that only have a calendar's name */
     /* For all instants of this closed range: */
     int64_t from_ns;
@@ -33,6 +38,9 @@ struct routed_series {
     struct u32_array covering; /* the files whose span contains them */
     uint32_t neighbours[2];    /* the files before and after; or NAME_NONE */
 };
+
+#define ROUTED_SERIES_INIT                                                     \
+    ((struct routed_series){.twins = {NAME_NONE}, .from_ns = 1})
 
 struct partition_key {
     const char *name;
@@ -46,6 +54,7 @@ struct routes {
     struct merge_job *merge;
     const struct qres_dataset *dataset;
     ARRAY(struct routed_file) files; /* those of the dataset come first */
+    struct u32_array by_time; /* the stored files, by their first timestamp */
     ARRAY(struct partition_key) keys;
     struct name_table partitions; /* their values of all keys */
     struct name_table series_names;
@@ -53,7 +62,10 @@ struct routes {
     ARRAY(struct routed_series) series;
     ARRAY(struct merge_member) pieces; /* the new rows for one set of files */
     struct output scratch;             /* of the pieces */
-    uint64_t timed_rows;               /* new ones with a timestamp */
+    size_t input_count;                /* that have been divided */
+    /* Replaced rows in the overlap of two files; equal ones cancel out. */
+    uint64_t unpaired;
+    uint32_t unpaired_file;
     uint32_t shadowed_keys; /* bit i: a stored column of that name differs */
     /* As the stored files have them: */
     char time_name[128];
@@ -62,15 +74,42 @@ struct routes {
     unsigned date_orders;                     /* of its files, a bit each */
 };
 
+/* ---- merge_routes.c ----------------------------------------------------- */
+
 /* Compares the path of a stored file with its first rows: `shadowed_keys`. */
 void routes_find_shadowed_keys(struct routes *routes, size_t index,
                                const struct qres_file *file);
 /* Finds the partitions and series of the stored files, which have a `span`. */
 int routes_group_files(struct routes *routes);
+/* Sets `covering` and `neighbours` of a series. */
+int routes_locate_instant(struct routes *routes, uint32_t number,
+                          int64_t instant);
 /* Divides one table of new rows into pieces. */
 int routes_add_input(struct routes *routes, const char *path);
-/* Warns of new rows whose period is stored under other calendar keys. */
+/* Refuses new rows whose period is stored under other calendar keys. */
 int routes_check_calendar(struct routes *routes);
 void routes_close(struct routes *routes);
+
+/* ---- merge_twins.c ------------------------------------------------------ */
+
+/* Fills `by_time`, and the `files` and `twins` of each series. */
+int routes_find_twins(struct routes *routes);
+/*
+ * Finds the files of a row among those of the series `partition`, which only
+ * its partition keys give. Refuses if they may be of several sensors.
+ */
+int routes_find_series(struct routes *routes, uint32_t partition,
+                       const struct merge_row *row, uint32_t *number);
+
+/* The `partition` of merge_series.h. */
+static inline uint64_t routes_partition_of(uint32_t series) {
+    return (series + UINT64_C(1)) * HASH_MULTIPLIER;
+}
+
+/* The `on_replaced` of a share. */
+int routes_note_replaced(void *context, uint32_t number,
+                         const struct merge_row *row);
+/* Refuses if such rows differ between consecutive files. */
+int routes_check_overlaps(struct routes *routes);
 
 #endif

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "base_collections.h"
-#include "column_list.h"
 #include "merge_private.h"
 #include "qres/hash.h"
 
@@ -24,14 +23,11 @@ struct row_selector {
     struct qres_moment range[2];
     struct merge_survey survey;
     struct merge_update update;
-    const struct merge_periods *periods; /* that are replaced */
-    const struct merge_gap *gap;         /* of these, with deleted rows */
+    bool is_path_selected;          /* by the plan's `where` */
+    struct series_instants removed; /* that need a successor */
+    uint64_t balance;    /* the hashes of the added minus the removed rows */
+    int64_t last_stored; /* the sort key of the previous stored row */
     struct row_queue candidates;
-    struct qres_buffer record;
-    /* Of the candidates with one time and checksum: */
-    struct name_table labelled;  /* the number of a distinct row, and a label */
-    struct u32_array labels;     /* the first of each distinct row; or 0 */
-    bool omits_labels;           /* from the result */
     struct row_queue duplicates; /* by their `number` */
     struct queued_row kept;      /* the last candidate that is no duplicate */
     /* At some timestamp, two inputs have: */
@@ -42,7 +38,6 @@ struct row_selector {
     uint64_t timeless_rows;
     bool has_invalid_times;
     uint64_t outside_rows; /* new, but not in the range that they replace */
-    uint64_t new_rows;     /* of further inputs, with a timestamp */
     bool deletes_recent;   /* a row after MERGE_EARLY_NS */
 };
 
@@ -50,7 +45,8 @@ struct row_selector {
 
 static int extend_input_span(void *visitor, const struct merge_row *row) {
     struct row_selector *selector = visitor;
-    struct merge_input *input = &selector->merge->inputs[row->input];
+    struct merge_job *merge = selector->merge;
+    struct merge_input *input = &merge->inputs[row->input];
 
     if (selector->has_spans) {
         merge_survey_row(&selector->survey, row);
@@ -65,18 +61,25 @@ static int extend_input_span(void *visitor, const struct merge_row *row) {
         input->last_key = row->key;
     }
     input->has_span = true;
-    return merge_add_instant(&input->instants, &row->moment);
+    if (merge->request.share == NULL && merge_corrects_rows(merge)) {
+        RETURN_IF_ERROR(merge_series_add(merge->series, 0, row->input, row));
+    }
+    return ARRAY_PUSH(&input->instants, qres_moment_utc(&row->moment));
 }
 
-static int find_new_periods(struct row_selector *selector,
-                            const struct merge_source *source) {
+static int survey_new_rows(struct row_selector *selector,
+                           const struct merge_source *source) {
     struct merge_job *merge = selector->merge;
 
     RETURN_IF_ERROR(
         source->walk(source->context, 1, extend_input_span, selector));
     for (size_t i = 1; i < merge->input_count; i++) {
-        RETURN_IF_ERROR(
-            merge_periods_add(&merge->periods, &merge->inputs[i].instants));
+        ARRAY_SORT(&merge->inputs[i].instants, compare_i64s);
+    }
+    merge_series_finish(&merge->own_series);
+    if (merge->request.share == NULL && selector->has_range &&
+        merge_corrects_rows(merge) && merge->own_series.instants.count == 0) {
+        return fault_set(&merge->fault, QRES_E_DATA, MERGE_NO_NEW_TIMES);
     }
     return QRES_OK;
 }
@@ -96,12 +99,6 @@ bool merge_is_in_new_span(const struct merge_job *merge,
 
 static bool is_in_merge_range(const struct row_selector *selector,
                               const struct merge_row *row) {
-    if (!selector->has_range) {
-        return selector->merge->request.share != NULL
-                   ? merge_periods_overlap(selector->periods, &row->moment,
-                                           &row->moment)
-                   : merge_is_in_new_span(selector->merge, row);
-    }
     return (selector->plan->start == NULL ||
             selection_compare_time(&row->moment, &selector->range[0]) >= 0) &&
            (selector->plan->stop == NULL ||
@@ -110,15 +107,23 @@ static bool is_in_merge_range(const struct row_selector *selector,
 
 static bool is_row_deleted(const struct row_selector *selector,
                            const struct merge_row *row) {
-    uint64_t action = selector->plan->range_action;
+    const struct merge_job *merge = selector->merge;
+    bool is_in_range =
+        merge_has_sort_key(row) && is_in_merge_range(selector, row);
 
-    if (row->is_replaced) {
-        return true;
+    if (selector->plan->range_action == QRES_RANGE_DELETE) {
+        return (selector->has_range ? is_in_range : !row->is_malformed) &&
+               selector->is_path_selected &&
+               row->series == merge->series->wanted;
     }
-    return merge_has_sort_key(row) &&
-           (action == QRES_RANGE_DELETE ||
-            (action == QRES_RANGE_REPLACE && row->input == 0)) &&
-           is_in_merge_range(selector, row);
+    /* Only the sort keys order timestamps that nanoseconds cannot hold. */
+    if (!selector->has_range && merge->request.share == NULL &&
+        qres_moment_is_far(&row->moment)) {
+        is_in_range &= merge_is_in_new_span(merge, row);
+    }
+    return row->is_replaced ||
+           (selector->plan->range_action == QRES_RANGE_REPLACE &&
+            row->input == 0 && is_in_range && merge_series_selects(merge, row));
 }
 
 /* ---- duplicates --------------------------------------------------------- */
@@ -126,23 +131,18 @@ static bool is_row_deleted(const struct row_selector *selector,
 /* The queue numbers the rows as they arrive, so malformed ones go in too. */
 static int queue_candidate(void *visitor, const struct merge_row *row) {
     struct row_selector *selector = visitor;
-    struct qres_buffer *record = &selector->record;
-    size_t size = row->bytes.size - row->ignored_size;
-    struct queued_row queued = {
+    size_t size = row->bytes.size -
+                  (selector->merge->has_data_index ? 0 : row->ignored_size);
+    const struct queued_row queued = {
         .time_ns = row->has_time ? row->key : 0,
-        .origin = row->is_malformed ? 0 : (uint32_t)row->input + 1};
+        .rank = qres_crc32c(0, row->bytes.text, size),
+        .origin = row->is_malformed ? 0 : (uint32_t)row->input + 1,
+        .size = (uint32_t)size};
 
-    if (is_row_deleted(selector, row)) {
-        return QRES_OK;
-    }
-    record->size = 0;
-    RETURN_IF_ERROR(qres_buffer_put(record, row->bytes.text, size));
-    RETURN_IF_ERROR(qres_buffer_put(record, &row->label, sizeof row->label));
-    selector->omits_labels |= row->label != 0 && row->ignored_size == 0;
-    queued.rank = qres_crc32c(0, record->data, size);
-    queued.size = (uint32_t)record->size;
-    return row_queue_add(&selector->candidates, queued, record->data,
-                         &selector->merge->fault);
+    return is_row_deleted(selector, row)
+               ? QRES_OK
+               : row_queue_add(&selector->candidates, queued, row->bytes.text,
+                               &selector->merge->fault);
 }
 
 static int add_duplicate(struct row_selector *selector, int64_t number) {
@@ -152,46 +152,18 @@ static int add_duplicate(struct row_selector *selector, int64_t number) {
                          (const uint8_t *)"", &selector->merge->fault);
 }
 
-/* Rows with different labels are distinct; one without a label equals any. */
-static int match_row_label(struct row_selector *selector, uint32_t index,
-                           uint32_t label, bool *is_new) {
-    const uint32_t pair[2] = {index, label};
-    uint32_t count = selector->labelled.count;
-    uint32_t *first;
-    uint32_t number;
-
-    *is_new = index == selector->labels.count;
-    if (*is_new) {
-        return ARRAY_PUSH(&selector->labels, label);
-    }
-    first = &selector->labels.items[index];
-    *first = *first != 0 ? *first : label;
-    if (label == 0 || label == *first) {
-        return QRES_OK;
-    }
-    number =
-        name_table_add(&selector->labelled,
-                       (struct qres_cell){(const uint8_t *)pair, sizeof pair});
-    *is_new = number == count;
-    selector->merge->needs_index |= selector->omits_labels;
-    return number != NAME_NONE ? QRES_OK : QRES_E_MEMORY;
-}
-
 /* `seen` has the distinct rows with the same time and checksum. */
 static int note_if_duplicate(struct row_selector *selector,
                              struct name_table *seen,
                              const struct queued_row *row,
                              const uint8_t *bytes) {
-    uint32_t label;
-    size_t size = row->size - sizeof label;
-    uint32_t index = name_table_add(seen, (struct qres_cell){bytes, size});
-    bool is_new;
+    uint32_t count = seen->count;
+    uint32_t index = name_table_add(seen, (struct qres_cell){bytes, row->size});
+    bool is_new = index == count;
 
     if (index == NAME_NONE) {
         return QRES_E_MEMORY;
     }
-    memcpy(&label, bytes + size, sizeof label);
-    RETURN_IF_ERROR(match_row_label(selector, index, label, &is_new));
     if (selector->kept.origin != 0 && selector->kept.origin != row->origin &&
         selector->kept.time_ns == row->time_ns) {
         selector->inputs_differ |= is_new && row->time_ns != 0;
@@ -217,8 +189,6 @@ static int list_duplicates(struct row_selector *selector) {
     while (result == QRES_OK && (row = row_queue_peek(queue, &bytes)) != NULL) {
         if (row->time_ns != previous.time_ns || row->rank != previous.rank) {
             name_table_free(&seen);
-            name_table_free(&selector->labelled);
-            selector->labels.count = 0;
         }
         previous = *row;
         if (result == QRES_OK && row->origin != 0) {
@@ -240,33 +210,34 @@ static int list_duplicates(struct row_selector *selector) {
 
 /* ---- the result --------------------------------------------------------- */
 
-static void count_span_ends(struct merge_job *merge,
-                            const struct merge_row *row) {
-    int step = row->input == 0 ? 1 : -1;
-
-    for (size_t i = 1; i < merge->input_count; i++) {
-        struct merge_input *input = &merge->inputs[i];
-
-        if (input->has_span) {
-            input->surplus[0] += row->key == input->first_key ? step : 0;
-            input->surplus[1] += row->key == input->last_key ? step : 0;
-        }
-    }
-}
-
-static void note_deleted_row(struct row_selector *selector,
-                             const struct merge_row *row) {
+static int delete_row(struct row_selector *selector,
+                      const struct merge_row *row) {
     struct merge_job *merge = selector->merge;
-    const struct merge_gap *gap =
-        selector->plan->range_action == QRES_RANGE_REPLACE &&
-                !selector->has_range
-            ? merge_periods_find_gap(selector->periods, &row->moment)
-            : NULL;
+    const struct merge_share *share = merge_share_of(merge);
 
     merge->result.deleted_rows++;
-    time_span_include(&merge->deleted, &row->moment);
+    if (row->has_time) {
+        time_span_include(&merge->deleted, &row->moment);
+    }
     selector->deletes_recent |= row->moment.clock_ns >= MERGE_EARLY_NS;
-    selector->gap = selector->gap != NULL ? selector->gap : gap;
+    selector->balance -= row->input == 0 ? merge_hash_row(row) : 0;
+    if (!merge_corrects_rows(merge)) {
+        return QRES_OK;
+    }
+    if (merge->partial_path != NULL) {
+        merge->blamed = merge->partial_path;
+        return fault_set(&merge->fault, QRES_E_DATA,
+                         "lacks the column \"%.80s\", which would be erased in "
+                         "the replaced rows; add it, even if it is empty",
+                         merge->lacked_name);
+    }
+    RETURN_IF_ERROR(share->on_replaced != NULL
+                        ? share->on_replaced(share->context, share->number, row)
+                        : QRES_OK);
+    /* Such an update has matched the rows by their series. */
+    return row->is_replaced && merge->series->is_keyed
+               ? QRES_OK
+               : merge_series_remove(merge, row, &selector->removed);
 }
 
 static int drop_duplicate(struct row_selector *selector,
@@ -298,9 +269,15 @@ static int queue_kept_row(struct row_selector *selector,
         queued.time_ns = merge_has_sort_key(row) ? row->key : INT64_MAX;
         merge->is_reordered |= queued.time_ns < selector->last.time_ns;
         selector->last = queued;
+        /* New rows that take the place of equal ones leave the order. */
+        if (row->input == 0 || selector->plan->updates != 0) {
+            merge->has_other_rows |= queued.time_ns < selector->last_stored;
+            selector->last_stored = queued.time_ns;
+        }
     }
     merge->result.row_count += merge_count_rows(row);
     merge->added_rows += row->input != 0;
+    selector->balance += row->input != 0 ? merge_hash_row(row) : 0;
     return share->is_probe
                ? QRES_OK
                : row_queue_add(&merge->rows, queued, bytes, &merge->fault);
@@ -350,15 +327,10 @@ static int queue_result_row(void *visitor, const struct merge_row *row) {
     if (row->input == 0 || !selector->has_spans) {
         merge_survey_row(&selector->survey, row);
     }
-    if (replaces && !selector->has_range && merge_has_sort_key(row)) {
-        count_span_ends(merge, row);
-    }
     if (is_row_deleted(selector, row)) {
-        note_deleted_row(selector, row);
-        return QRES_OK;
+        return delete_row(selector, row);
     }
     selector->number++;
-    selector->new_rows += row->input != 0 && merge_has_sort_key(row);
     if (duplicate != NULL && duplicate->time_ns == number) {
         return drop_duplicate(selector, row);
     }
@@ -392,83 +364,31 @@ static int check_numeric_start(const struct row_selector *selector,
                      start, format);
 }
 
-/* A timestamp may be only a date, or be shared by the rows of many sensors. */
-static int check_span_ends(struct merge_job *merge,
-                           const struct merge_input *input) {
-    if (input->surplus[0] <= 0 && input->surplus[1] <= 0) {
-        return QRES_OK;
-    }
-    if (merge->ignores_clock) {
-        return fault_set(&merge->fault, QRES_E_ARG,
-                         "would replace whole days by parts of them, "
-                         "because the time of day is a separate column; "
-                         "name both columns with --time, or supply all "
-                         "rows of these days");
-    }
-    return fault_set(&merge->fault, QRES_E_ARG,
-                     "has more rows at the first or last timestamp of %.60s "
-                     "than that file; keep those of other sensors with --key, "
-                     "or specify --from and --to",
-                     input->path);
-}
+static int place_key_columns(struct merge_job *merge) {
+    const struct merge_series *series = merge->series;
 
-/* A directory compares the numbers of rows for all of its files. */
-static int check_replacement(const struct row_selector *selector) {
-    struct merge_job *merge = selector->merge;
-
-    if (selector->plan->range_action != QRES_RANGE_REPLACE) {
-        return QRES_OK;
-    }
-    for (size_t i = 1; i < merge->input_count; i++) {
-        RETURN_IF_ERROR(check_span_ends(merge, &merge->inputs[i]));
-    }
     if (merge->request.share == NULL) {
-        RETURN_IF_ERROR(merge_check_ratio(merge, selector->new_rows));
+        RETURN_IF_ERROR(merge_series_open(merge->series, merge, merge->first,
+                                          merge->target));
     }
-    return selector->gap == NULL ? QRES_OK
-                                 : merge_refuse_gap(merge, selector->gap);
-}
+    RETURN_IF_ERROR(
+        merge_series_locate(series, merge->first, &merge->key_fields));
+    for (size_t i = 0; i < series->columns.count; i++) {
+        uint32_t field = merge->key_fields.items[i];
+        uint32_t column =
+            field != COLUMN_NONE ? merge->first_places[field] : field;
 
-static const char *name_key_field(const void *file, uint32_t field) {
-    return ((const struct qres_file *)file)->fields[field].name;
-}
-
-static int parse_key_columns(struct merge_job *merge, uint32_t *fields,
-                             uint32_t *count) {
-    const char *key = merge->request.plan.key;
-    char *stored = key != NULL ? strdup(key) : NULL;
-    int result = QRES_OK;
-
-    if (stored == NULL) {
-        return key == NULL ? QRES_OK : QRES_E_MEMORY;
-    }
-    merge_list_stored_keys(merge, stored);
-    if (stored[0] != '\0' || key[0] == '\0') {
-        const struct column_list list = {
-            stored, (uint32_t)merge->first->info.field_count, name_key_field,
-            merge->first};
-
-        result = column_list_parse(list, "--key", fields, count, &merge->fault);
-    }
-    free(stored);
-    return result;
-}
-
-static int choose_key_columns(struct merge_job *merge) {
-    uint32_t fields[QRES_COLUMNS_MAX];
-    uint32_t count = 0;
-
-    RETURN_IF_ERROR(parse_key_columns(merge, fields, &count));
-    for (uint32_t i = 0; i < count; i++) {
-        uint32_t column = merge->first_places[fields[i]];
-
-        if (column >= QRES_COLUMNS_MAX) {
+        if (column < QRES_COLUMNS_MAX && !merge->is_key[column]) {
+            merge->is_key[column] = true;
+        } else if (series->is_keyed) {
             return fault_set(
                 &merge->fault, QRES_E_ARG,
-                "--key: column \"%.80s\" is not in the result; choose another",
-                name_key_field(merge->first, fields[i]));
+                "--key: column \"%.80s\" is missing or listed twice",
+                series->columns.items[i].name);
+        } else {
+            column = COLUMN_NONE;
         }
-        merge->is_key[column] = !time_key_has(&merge->times.key, column);
+        RETURN_IF_ERROR(ARRAY_PUSH(&merge->key_places, column));
     }
     return QRES_OK;
 }
@@ -482,7 +402,7 @@ int merge_note_input(struct merge_job *merge, size_t index,
     if (index == 0) {
         memcpy(merge->first_places, places,
                (size_t)file->info.field_count * sizeof *places);
-        return choose_key_columns(merge);
+        return merge_removes_rows(merge) ? place_key_columns(merge) : QRES_OK;
     }
     if (!merge_corrects_rows(merge) || file->info.row_count == 0) {
         return QRES_OK;
@@ -498,7 +418,7 @@ int merge_note_input(struct merge_job *merge, size_t index,
         if (column >= QRES_COLUMNS_MAX || is_given[column]) {
             continue;
         }
-        if (merge->is_key[column]) {
+        if (merge->is_key[column] && merge->series->is_keyed) {
             return fault_set(&merge->fault, QRES_E_DATA,
                              "lacks the key column \"%.80s\"; add it",
                              first->fields[i].name);
@@ -525,13 +445,6 @@ static int report_selection(const struct row_selector *selector) {
     uint64_t outside = selector->outside_rows;
 
     merge_describe_deletion(merge, &merge->deleted);
-    if (merge->partial_path != NULL && merge->result.deleted_rows != 0) {
-        merge->blamed = merge->partial_path;
-        return fault_set(&merge->fault, QRES_E_DATA,
-                         "lacks the column \"%.80s\", which would be erased in "
-                         "the replaced rows; add it, even if it is empty",
-                         merge->lacked_name);
-    }
     if (selector->has_invalid_times && merge_removes_rows(merge) &&
         !merge_has_time_options(merge)) {
         return fault_set(&merge->fault, QRES_E_ARG,
@@ -568,8 +481,7 @@ static int check_time_columns(struct row_selector *selector,
     RETURN_IF_ERROR(merge_check_times(times, &merge->fault));
     RETURN_IF_ERROR(
         merge_parse_range(merge, times->key.format, selector->range));
-    selector->has_range =
-        selector->plan->start != NULL || selector->plan->stop != NULL;
+    selector->has_range = merge_has_range(merge);
     selector->survey.is_unix_time =
         qres_moment_parts(times->key.format) == QRES_MOMENT_EPOCH;
     return time_key_same_columns(&times->key, &merge->times.key)
@@ -586,10 +498,10 @@ static int prepare_selection(struct row_selector *selector,
     bool is_unique = selector->plan->removes_duplicates != 0;
 
     selector->has_spans = merge_corrects_rows(merge) && !selector->has_range;
-    if (selector->has_spans ||
+    if (merge_corrects_rows(merge) ||
         (source->may_copy && merge->input_count > 1 &&
-         (merge_corrects_rows(merge) || selector->plan->sorts != 0))) {
-        RETURN_IF_ERROR(find_new_periods(selector, source));
+         selector->plan->sorts != 0)) {
+        RETURN_IF_ERROR(survey_new_rows(selector, source));
     }
     if (source->may_copy) {
         RETURN_IF_ERROR(merge_choose_groups(merge, selector->range));
@@ -627,7 +539,8 @@ static int run_selection(struct row_selector *selector,
     }
     if (merge->result.deleted_rows != 0) {
         RETURN_IF_ERROR(check_numeric_start(selector, key->format));
-        RETURN_IF_ERROR(check_replacement(selector));
+        RETURN_IF_ERROR(merge_series_check(merge, &selector->removed,
+                                           selector->survey.has_zone));
     }
     return report_selection(selector);
 }
@@ -715,7 +628,7 @@ static void count_probed_duplicates(struct merge_job *merge) {
 
 /* ---- the selection ------------------------------------------------------ */
 
-/* Rewriting the same rows would only displace the previous version. */
+/* A removal that leaves the rows as they are does not rewrite its file. */
 static bool needs_no_result(const struct merge_job *merge) {
     const struct merge_request *request = &merge->request;
     const struct merge_share *share = merge_share_of(merge);
@@ -723,15 +636,13 @@ static bool needs_no_result(const struct merge_job *merge) {
     if (share->is_probe || share->router != NULL) {
         return share->is_probe;
     }
-    return (request->share != NULL ||
-            (merge_keeps_previous(merge) && merge->inputs[0].is_target &&
-             request->options.time == NULL &&
-             request->options.time_format == NULL &&
-             request->plan.level == NULL && request->group_rows == 0)) &&
-           !merge->is_reordered && merge->result.added_columns == 0 &&
-           merge->added_rows == 0 && merge->result.deleted_rows == 0 &&
-           (share->new_path != NULL ||
-            merge->result.row_count >= merge->first->info.row_count);
+    if (share->new_path != NULL) {
+        return merge->added_rows == 0;
+    }
+    return !merge_changes_rows(merge) &&
+           (request->share != NULL ||
+            ((merge_removes_rows(merge) || merge->input_count > 1) &&
+             request->plan.level == NULL && request->group_rows == 0));
 }
 
 int merge_select_rows(struct merge_job *merge,
@@ -743,7 +654,8 @@ int merge_select_rows(struct merge_job *merge,
     struct row_selector selector = {
         .merge = merge,
         .plan = &merge->request.plan,
-        .periods = share->periods != NULL ? share->periods : &merge->periods,
+        .is_path_selected = merge_series_selects_path(merge, merge->target),
+        .last_stored = INT64_MIN,
         .survey = {.inputs = merge->inputs},
         .candidates = {.budget = merge->rows.budget},
         .duplicates = {.budget = merge->rows.budget / 4},
@@ -755,20 +667,20 @@ int merge_select_rows(struct merge_job *merge,
     }
     result =
         run_selection(&selector, share->members != NULL ? &filtered : source);
+    merge->has_other_rows |= selector.balance != 0;
     merge->is_unchanged = needs_no_result(merge);
-    if (result == QRES_OK && share->is_probe && selector.inputs_agree &&
-        selector.inputs_differ) {
+    if (result == QRES_OK &&
+        (share->is_probe || merge_spans_directories(merge)) &&
+        selector.inputs_agree && selector.inputs_differ) {
         merge->blamed = merge->target;
         result = fault_set(&merge->fault, QRES_E_ARG,
                            "other files repeat some of its rows but differ at "
                            "other timestamps, as those of other sensors do; "
-                           "merge each file by itself, or all into one");
+                           "merge each file or directory by itself");
     }
     row_queue_free(&selector.candidates);
     row_queue_free(&selector.duplicates);
-    qres_buffer_free(&selector.record);
-    name_table_free(&selector.labelled);
-    ARRAY_FREE(&selector.labels);
+    ARRAY_FREE(&selector.removed);
     merge_update_close(&selector.update);
     return result;
 }

@@ -31,10 +31,9 @@ struct text_merge {
     /* A walk over the rows: */
     struct time_columns times;
     struct time_rows row_times;
-    struct time_rows counts;      /* by MERGE_COUNT_FORMAT */
-    bool has_counts;              /* for this row group */
-    struct qres_buffer key_cells; /* of the row group */
-    struct span_array key_spans;  /* in `key_cells`, by row */
+    struct time_rows counts;     /* by MERGE_COUNT_FORMAT */
+    bool has_counts;             /* for this row group */
+    struct u64_array row_series; /* of the row group; or empty */
     struct qres_buffer unquoted;
     struct qres_buffer lines;
     merge_visit *visit;
@@ -285,49 +284,19 @@ static int keep_input_settings(struct text_merge *text) {
                           text->groups.column_count, &merge->fault);
 }
 
-/* ---- keys of an update -------------------------------------------------- */
+/* ---- series ------------------------------------------------------------- */
 
-/* One spelling for equal numbers or timestamps, such as 7 and 7.0. */
-static struct qres_cell spell_key_cell(const struct printer *first,
-                                       uint32_t field, struct qres_cell cell,
-                                       char out[QRES_SHAPE_CELL_MAX]) {
-    const struct qres_meaning *meaning =
-        file_meanings_of(&first->meanings, field);
-    const char *format = first->time_formats[field];
-    struct qres_moment moment;
-
-    if (meaning == NULL || meaning->kind == QRES_MEANING_TEXT) {
-        return cell;
-    }
-    if (format[0] != '\0' && qres_moment_read_cell(format, cell, &moment) &&
-        !qres_moment_is_far(&moment)) {
-        moment.clock_ns = qres_moment_utc(&moment);
-        moment.offset_s = 0;
-        qres_moment_write(&moment, out);
-        return qres_cell_of(out);
-    }
-    if (!qres_meaning_number(meaning, cell, out)) {
-        return qres_meaning_is_null_marker(cell) ? qres_cell_of("") : cell;
-    }
-    cell = qres_cell_of(out);
-    return strchr(out, '.') != NULL && strpbrk(out, "eE") == NULL
-               ? qres_cell_trim(qres_cell_trim(cell, "", "0"), "", ".")
-               : cell;
-}
-
-static int put_key_cell(void *context, uint32_t row, uint32_t column,
+static int add_key_cell(void *context, uint32_t row, uint32_t column,
                         struct qres_cell cell) {
     struct text_merge *text = context;
     const struct merge_job *merge = text->merge;
-    struct qres_span *span = &text->key_spans.items[row];
-    char spelled[QRES_SHAPE_CELL_MAX];
-    uint32_t field = 0;
+    uint32_t key = 0;
 
     if (column == QRES_TABLE_ODD || !merge->is_key[column]) {
         return QRES_OK;
     }
-    while (merge->first_places[field] != column) {
-        field++;
+    while (merge->key_places.items[key] != column) {
+        key++;
     }
     cell = qres_cell_trim(cell, " \t", " \t\r");
     RETURN_IF_ERROR(cell_unquote_into(&cell, &text->unquoted));
@@ -335,24 +304,20 @@ static int put_key_cell(void *context, uint32_t row, uint32_t column,
         text->syntax.how.kind == QRES_REWRITE_JSON) {
         cell.size = json_token_unescape(cell, text->unquoted.data);
     }
-    cell = spell_key_cell(&merge->first->printer, field, cell, spelled);
-    span->from = span->size == 0 ? (uint32_t)text->key_cells.size : span->from;
-    RETURN_IF_ERROR(qres_buffer_varint(&text->key_cells, cell.size));
-    RETURN_IF_ERROR(qres_buffer_put(&text->key_cells, cell.text, cell.size));
-    span->size = (uint32_t)text->key_cells.size - span->from;
+    text->row_series.items[row] += merge_series_hash_cell(
+        merge->series, key, merge->first, merge->key_fields.items[key], cell);
     return QRES_OK;
 }
 
-static int read_key_cells(struct text_merge *text) {
+static int read_row_series(struct text_merge *text) {
     const struct table_restorer *table = &text->groups.table;
     struct qres_table_decoder *decoder = NULL;
     int result;
 
-    text->key_cells.size = 0;
-    text->key_spans.count = 0;
-    RETURN_IF_ERROR(ARRAY_PAD(&text->key_spans, table->group.rows));
+    text->row_series.count = 0;
+    RETURN_IF_ERROR(ARRAY_PAD(&text->row_series, table->group.rows));
     result = time_decoder_open(&decoder, &table->dialect, text->merge->is_key,
-                               put_key_cell, text);
+                               add_key_cell, text);
     if (result == QRES_OK) {
         result = qres_table_decoder_group(decoder, &table->group);
     }
@@ -437,12 +402,8 @@ static int visit_stage_line(void *context, uint32_t index,
     }
     row.has_invalid_time =
         text->has_counts && text->row_times.states[index] == TIME_OTHER;
-    if (text->key_cells.size != 0) {
-        const struct qres_span span = text->key_spans.items[index];
-
-        row.key_cells =
-            (struct qres_cell){text->key_cells.data + span.from, span.size};
-    }
+    row.series =
+        index < text->row_series.count ? text->row_series.items[index] : 0;
     return text->visit(text->visitor, &row);
 }
 
@@ -456,8 +417,7 @@ static int read_stage_times(struct text_merge *text) {
     if (text->has_counts) {
         RETURN_IF_ERROR(time_rows_read(&text->counts, group));
     }
-    return text->merge->request.plan.key != NULL ? read_key_cells(text)
-                                                 : QRES_OK;
+    return text->merge->key_places.count != 0 ? read_row_series(text) : QRES_OK;
 }
 
 static int walk_stage(void *context, size_t first_input, merge_visit *visit,
@@ -778,7 +738,8 @@ static int rewrite_stage(struct text_merge *text) {
     is_changed = merge->is_reordered || merge->result.deleted_rows != 0 ||
                  merge->result.duplicate_rows != 0 ||
                  merge->request.plan.updates != 0;
-    is_verbatim &= !is_changed && merge->request.share == NULL;
+    is_verbatim &= !is_changed &&
+                   (merge->request.share == NULL || !merge_edits_rows(merge));
     RETURN_IF_ERROR(is_verbatim && merge_splices(merge) ? keep_open_end(text)
                                                         : QRES_OK);
     RETURN_IF_ERROR(
@@ -799,8 +760,7 @@ int merge_text_tables(struct merge_job *merge) {
     qres_layout_guard_close(&text.guard);
     time_rows_close(&text.row_times);
     time_rows_close(&text.counts);
-    qres_buffer_free(&text.key_cells);
-    ARRAY_FREE(&text.key_spans);
+    ARRAY_FREE(&text.row_series);
     qres_buffer_free(&text.unquoted);
     qres_buffer_free(&text.lines);
     table_groups_close(&text.groups);

@@ -324,7 +324,7 @@ static int read_typed_inputs(struct typed_merge *typed, size_t first_input,
 
 /* ---- rows as bytes ------------------------------------------------------ */
 
-/* Row numbers are packed last, because duplicates may differ in them. */
+/* An unnamed index is packed last, because an update keeps it. */
 static struct batch_column *find_packed_column(const struct typed_merge *typed,
                                                uint32_t position) {
     uint32_t at = position < typed->row_numbers ? position : position + 1;
@@ -348,20 +348,15 @@ static size_t measure_row_number(const struct typed_merge *typed, size_t row) {
 static int pack_merged_row(struct typed_merge *typed, size_t row) {
     struct qres_buffer *out = &typed->record;
 
-    out->size = typed->key_cells.size = 0;
+    out->size = 0;
     for (uint32_t i = 0; i < typed->columns.count; i++) {
         const struct batch_column *column = find_packed_column(typed, i);
         const struct qres_cell value = bytes_of_value(column, row);
         bool is_null = column->marks.data[row] == 0;
-        size_t from = out->size;
 
         RETURN_IF_ERROR(qres_buffer_varint(out, is_null ? 0 : value.size + 1));
         RETURN_IF_ERROR(
             qres_buffer_put(out, value.text, is_null ? 0 : value.size));
-        if (typed->merge->is_key[column - typed->columns.of]) {
-            RETURN_IF_ERROR(qres_buffer_put(&typed->key_cells, out->data + from,
-                                            out->size - from));
-        }
     }
     return QRES_OK;
 }
@@ -400,30 +395,35 @@ static void restore_input_clock(const struct typed_merge *typed, size_t row,
     }
 }
 
-/* The field with the input's row numbers, even if the result omits it. */
-static uint32_t find_label_field(const struct typed_merge *typed) {
-    for (uint32_t i = 0; i < typed->file->info.field_count; i++) {
-        if ((typed->places[i] == COLUMN_NONE ||
-             typed->places[i] == typed->row_numbers) &&
-            !merge_is_path_key(&typed->merge->inputs[typed->input].path_keys,
-                               i)) {
-            return i;
+static uint64_t identify_typed_series(const struct typed_merge *typed,
+                                      size_t row) {
+    const struct merge_job *merge = typed->merge;
+    uint64_t series = 0;
+
+    for (uint32_t i = 0; i < merge->key_places.count; i++) {
+        uint32_t column = merge->key_places.items[i];
+        char text[BATCH_TEXT_SIZE];
+        struct series_value value;
+        struct batch_type type;
+
+        if (column == COLUMN_NONE) {
+            continue;
+        }
+        type = batch_schema_type(&typed->schema, column);
+        value = batch_value_at(&type, &typed->columns.cells[column], row);
+        if (value.type != SERIES_STRING && value.type != SERIES_NULL) {
+            size_t size = batch_text_write(&type, &value, 0, text);
+
+            value.text = (struct qres_cell){(const uint8_t *)text, size};
+        }
+        if (value.type != SERIES_NULL) {
+            series += merge_series_hash(merge->series, i, value.text);
         }
     }
-    return COLUMN_NONE;
-}
-
-static uint32_t read_row_label(const struct typed_merge *typed, uint32_t field,
-                               size_t row) {
-    const struct batch_view view = typed_merge_view(typed->values, field);
-    const struct series_value value =
-        batch_value_at(&view.type, view.cells, row);
-
-    return value.type == SERIES_INTEGER ? (uint32_t)value.integer + 1 : 0;
+    return series;
 }
 
 static int visit_batch_rows(struct typed_merge *typed) {
-    uint32_t labels = find_label_field(typed);
     struct typed_times *times = &typed->row_times;
 
     RETURN_IF_ERROR(typed_merge_conform(typed));
@@ -438,10 +438,7 @@ static int visit_batch_rows(struct typed_merge *typed) {
         RETURN_IF_ERROR(pack_merged_row(typed, i));
         row.bytes = (struct qres_cell){typed->record.data, typed->record.size};
         row.ignored_size = measure_row_number(typed, i);
-        if (labels != COLUMN_NONE) {
-            row.label = read_row_label(typed, labels, i);
-        }
-        row.key_cells = qres_buffer_view(&typed->key_cells);
+        row.series = identify_typed_series(typed, i);
         if (times->key.count != 0) {
             enum time_state state =
                 typed_cells_time(times->key.format, times->types, times->cells,
@@ -825,7 +822,6 @@ int merge_typed_tables(struct merge_job *merge) {
     batch_columns_free(&typed->columns);
     batch_column_free(&typed->scratch);
     qres_buffer_free(&typed->record);
-    qres_buffer_free(&typed->key_cells);
     column_union_free(&typed->names);
     batch_schema_free(&typed->schema);
     free(typed);

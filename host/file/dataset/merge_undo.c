@@ -1,271 +1,246 @@
 /*
- * merge_undo.c: keeps, restores and erases the version before a merge.
+ * merge_undo.c: reverts the latest change to a file or a directory.
  *
- * Module: file/dataset. Spec: spec/undo.md.
+ * Module: file/dataset. Spec: spec/undo.md 1.2.
  */
 #include <inttypes.h>
 #include <string.h>
 
-#include "merge_private.h"
+#include "directories.h"
 #include "merge_journal.h"
+#include "merge_private.h"
+#include "wall_clock.h"
 
-/* ---- keeping ------------------------------------------------------------ */
+struct restoration {
+    struct merge_job *merge;
+    struct history history;
+    size_t count;               /* of its first entries, which are restored */
+    struct name_table own;      /* their paths */
+    struct string_array others; /* the files that may repeat their rows */
+    struct journal journal;
+};
 
-/* The result is committed, so a failure is only a warning. */
-static void prune_after_commit(struct merge_job *merge,
-                               const struct kept_version *spared) {
-    struct fault fault = {0};
-    int count = version_prune(merge->out.place, spared, &fault);
+/* ---- rows that would be doubled ----------------------------------------- */
 
-    if (count < 0) {
-        (void)merge_notice(merge, DATASET_WARNING "%s", fault.reason);
-    } else if (count != 0 && spared == NULL) {
-        (void)merge_notice(merge, DATASET_WARNING
-                           "erased the version that an earlier merge "
-                           "had kept, so that cannot be undone");
-    }
+static bool is_later(struct platform_time time, uint64_t change_us) {
+    return time.seconds * 1000000 + time.nanoseconds / 1000 >
+           qres_int64(change_us);
 }
 
-static int commit_with_version(struct merge_job *merge) {
-    const char *place = merge->out.place;
-    const struct kept_version version = {
-        version_next_change(&(struct string_array){&merge->out.place, 1, 1}), 1,
-        merge->stamp};
-    struct kept_version older;
-    struct dataset_stamp current;
-    struct fault *fault = &merge->fault;
-    char name[STATE_PATH_SIZE];
+/* Duplicates are meant to return, and a compaction has kept all rows. */
+static bool returns_rows(const struct version_effect *effect) {
+    return effect->action == QRES_CHANGE_UNKNOWN ||
+           (effect->removed_rows > effect->added_rows &&
+            effect->first_s <= effect->last_s);
+}
 
-    RETURN_IF_ERROR(version_stamp_path(place, &current, fault));
-    /* Repeating a correction must not displace the version before it. */
-    if (stamps_equal(current, merge->stamp)) {
-        merge->result.changed_files = 0;
+static bool have_same_keys(const char *a, const char *b) {
+    struct key_reader own = {.rest = a};
+    struct key_reader other = {.rest = b};
+
+    while (dataset_next_key(&own)) {
+        if (!dataset_next_key(&other) || strcmp(own.key, other.key) != 0 ||
+            !merge_keys_match(own.value != NULL ? own.value : "",
+                              other.value != NULL ? other.value : "")) {
+            return false;
+        }
+    }
+    return !dataset_next_key(&other);
+}
+
+/* A file that cannot be merged with the version is another table. */
+static bool repeats_version(const struct history_entry *entry, const char *path,
+                            const char *prior) {
+    char kept[STATE_PATH_SIZE];
+    const char *paths[] = {version_path(kept, entry->path, &entry->version),
+                           path};
+    struct merge_member members[] = {{.path = paths[0]}, {.path = paths[1]}};
+    struct merge_member *const listed[] = {&members[0], &members[1]};
+    const struct merge_request request = {
+        .paths = paths,
+        .path_count = 2,
+        .plan = {.removes_duplicates = 1, .partitioning = QRES_PARTITIONS_NONE},
+        .options = {.prior = prior},
+        .share = &(struct merge_share){.members = listed, .is_probe = true}};
+    struct merge_job *probe = NULL;
+    bool repeats = merge_open(&probe, &request, NULL) == QRES_OK &&
+                   members[1].duplicates.count != 0;
+
+    merge_close(probe);
+    ARRAY_FREE(&members[0].duplicates);
+    ARRAY_FREE(&members[1].duplicates);
+    return repeats;
+}
+
+/*
+ * A file that was modified before the change may be of another sensor, and only
+ * have been restored or moved since. So may any file beside a single target.
+ * Their rows count only if they are equal.
+ */
+static int check_other_file(struct restoration *task, const char *path) {
+    struct merge_job *merge = task->merge;
+    const struct qres_options options = {.prior = merge->request.options.prior};
+    uint64_t change = task->history.items[0].version.change;
+    struct platform_status status;
+    struct qres_file *file = NULL;
+    struct time_span span = {0};
+
+    if (platform_stat(path, &status) != 0 ||
+        !is_later(status.changed, change) ||
+        name_table_find(&task->own, qres_cell_of(path)) != NAME_NONE ||
+        qres_open(&file, path, &options, NULL) != QRES_OK) {
         return QRES_OK;
     }
-    (void)version_find(place, &older);
-    RETURN_IF_ERROR(output_sync(&merge->out, fault));
-    if (version_link(place, version_path(name, place, &version), fault) !=
-            QRES_OK ||
-        output_commit(&merge->out, fault) != QRES_OK) {
-        (void)version_prune(place, &older, &(struct fault){0});
-        return fault->result;
-    }
-    merge->result.keeps_previous = 1;
-    prune_after_commit(merge, &version);
-    if (merge->request.plan.undo == QRES_UNDO_DEFAULT &&
-        !merge->request.is_command) {
-        (void)merge_notice(
-            merge, DATASET_WARNING
-            "kept the previous version in " UNDO_DIRECTORY ", because the "
-            "timestamps are doubtful; `qres merge FILE --undo` restores it, "
-            "and `--discard-previous` erases it");
+    (void)dataset_extend_span(file, &span, &(struct fault){0});
+    qres_file_close(file);
+    for (size_t i = 0; span.known != 0 && i < task->count; i++) {
+        const struct history_entry *entry = &task->history.items[i];
+        const struct version_effect *effect = &entry->version.effect;
+        bool is_known = effect->action != QRES_CHANGE_UNKNOWN;
+        bool overlaps =
+            span.first.clock_ns / MERGE_SECOND_NS <= effect->last_s &&
+            span.last.clock_ns / MERGE_SECOND_NS >= effect->first_s;
+
+        if (returns_rows(effect) && (overlaps || !is_known) &&
+            have_same_keys(entry->path, path) &&
+            ((is_known && merge->root != NULL &&
+              is_later(status.modified, change)) ||
+             repeats_version(entry, path, options.prior))) {
+            return fault_set(&merge->fault, QRES_E_DATA,
+                             "undoing would double rows that %.80s has gained "
+                             "since; remove that file, or accept them with "
+                             "--force",
+                             path);
+        }
     }
     return QRES_OK;
 }
 
-int merge_commit_version(struct merge_job *merge) {
-    output_sweep(&merge->out);
-    if (merge_keeps_previous(merge)) {
-        return commit_with_version(merge);
+static int check_doubling(struct restoration *task) {
+    struct merge_job *merge = task->merge;
+    const struct qres_options options = {.prior = merge->request.options.prior,
+                                         .partial = 1};
+    const char *first = task->history.items[0].path;
+    bool has_returning_rows = false;
+
+    for (size_t i = 0; i < task->count; i++) {
+        const struct history_entry *entry = &task->history.items[i];
+
+        has_returning_rows |= returns_rows(&entry->version.effect);
+        if (name_table_add(&task->own, qres_cell_of(entry->path)) ==
+            NAME_NONE) {
+            return QRES_E_MEMORY;
+        }
     }
-    RETURN_IF_ERROR(
-        merge->is_in_place
-            ? output_commit(&merge->out, &merge->fault)
-            : fold_replace(&merge->out, &merge->tail, &merge->fault));
-    if (!merge->request.adds_columns_only) {
-        prune_after_commit(merge, NULL);
+    if (!has_returning_rows || merge->request.plan.replaces != 0) {
+        return QRES_OK;
+    }
+    /* What cannot be listed is no table whose rows could be doubled. */
+    (void)(merge->root != NULL
+               ? dataset_list_names((const char *[]){merge->root, NULL},
+                                    &options, &task->others, NULL)
+               : path_match(STATE_PATH("%.*s",
+                                       (int)(platform_base_name(first) - first),
+                                       first),
+                            "*.qres", &task->others));
+    for (size_t i = 0; i < task->others.count; i++) {
+        RETURN_IF_ERROR(check_other_file(task, task->others.items[i]));
     }
     return QRES_OK;
 }
 
 /* ---- restoring ---------------------------------------------------------- */
 
-/* The files of the latest merge that can be undone. */
-struct restoration {
-    struct merge_job *merge;
-    struct string_array paths; /* of all files with a version */
-    struct kept_version latest;
-    struct journal journal;
-};
-
-static int check_restorable(struct restoration *task, const char *path,
-                            const struct kept_version *version,
-                            struct dataset_stamp *previous) {
+static int add_restored_file(struct restoration *task,
+                             const struct history_entry *entry) {
     struct merge_job *merge = task->merge;
+    struct journal_entry step = {.effect = entry->version.effect};
+    const char *path = entry->path;
     char kept[STATE_PATH_SIZE];
-    struct dataset_stamp current;
 
-    merge->blamed = batch_schema_keep(&merge->keys, path, strlen(path));
-    RETURN_IF_ERROR(merge->blamed != NULL ? QRES_OK : QRES_E_MEMORY);
-    RETURN_IF_ERROR(version_stamp_path(path, &current, &merge->fault));
-    RETURN_IF_ERROR(version_stamp_path(version_path(kept, path, version),
-                                       previous, &merge->fault));
-    if (!stamps_equal(current, version->result)) {
+    RETURN_IF_ERROR(version_stamp_path(path, &step.before, &merge->fault));
+    RETURN_IF_ERROR(version_stamp_path(
+        version_path(kept, path, &entry->version), &step.after, &merge->fault));
+    if (!stamps_equal(step.before, entry->version.result)) {
+        merge->blamed = batch_schema_keep(&merge->keys, path, strlen(path));
         return fault_set(&merge->fault, QRES_E_DATA,
                          "has changed since the merge, so undoing it would "
                          "lose newer rows; `qres merge` accepts the previous "
-                         "version as an input: %s",
-                         strlen(kept) < 80
-                             ? kept
-                             : STATE_PATH(UNDO_DIRECTORY "/%.60s~/%s",
-                                          platform_base_name(path), "*"));
+                         "version as an input: " UNDO_DIRECTORY
+                         "/%.40s~/%" PRIu64 "-*",
+                         platform_base_name(path), entry->version.change);
     }
-    merge->blamed = merge->target;
     merge->result.changed_files++;
-    merge->result.input_size += current.size;
-    merge->result.size += previous->size;
+    merge->result.input_size += step.before.size;
+    merge->result.size += step.after.size;
+    return journal_add(&task->journal,
+                       path + (merge->root != NULL ? strlen(merge->root) : 0),
+                       step);
+}
+
+static int switch_back(struct restoration *task) {
+    const struct history_entry *entry = task->history.items;
+    char kept[STATE_PATH_SIZE];
+
+    if (task->merge->root != NULL) {
+        task->journal.kind = JOURNAL_UNDO;
+        task->journal.change = entry->version.change;
+        return journal_commit(&task->journal, task->merge);
+    }
+    RETURN_IF_ERROR(
+        journal_exchange(entry->path, entry->version.result,
+                         version_path(kept, entry->path, &entry->version), NULL,
+                         &task->merge->fault));
+    version_tidy(entry->path);
     return QRES_OK;
 }
 
-static int restore_file(struct restoration *task) {
-    const char *path = task->paths.items[0];
+static int restore_latest(struct restoration *task) {
     struct merge_job *merge = task->merge;
-    struct dataset_stamp previous;
-    char kept[STATE_PATH_SIZE];
+    const struct kept_version *latest;
 
-    RETURN_IF_ERROR(check_restorable(task, path, &task->latest, &previous));
-    if (merge->request.plan.is_dry_run != 0) {
-        return QRES_OK;
-    }
-    RETURN_IF_ERROR(journal_exchange(path, task->latest.result,
-                                     version_path(kept, path, &task->latest),
-                                     NULL, &merge->fault));
-    (void)version_prune(path, NULL, &(struct fault){0});
-    return task->latest.file_count == 1
-               ? QRES_OK
-               : merge_notice(merge,
-                              DATASET_WARNING
-                              "that merge changed %" PRIu64 " files; the "
-                              "others must now be undone one by one",
-                              task->latest.file_count);
-}
-
-static int restore_directory(struct restoration *task) {
-    struct merge_job *merge = task->merge;
-    struct journal *journal = &task->journal;
-
-    for (size_t i = 0; i < task->paths.count; i++) {
-        const char *path = task->paths.items[i];
-        struct dataset_stamp previous;
-        struct kept_version version;
-
-        if (version_find(path, &version) &&
-            version.change == task->latest.change) {
-            RETURN_IF_ERROR(check_restorable(task, path, &version, &previous));
-            RETURN_IF_ERROR(journal_add(journal, path + strlen(merge->root),
-                                        version.result, previous));
-        }
-    }
-    if (journal->entries.count != task->latest.file_count) {
-        return fault_set(&merge->fault, QRES_E_DATA,
-                         "only %zu of the %" PRIu64 " files of the last merge "
-                         "have their previous version here; the others were "
-                         "merged again or are elsewhere, so undo these files "
-                         "one by one",
-                         journal->entries.count, task->latest.file_count);
-    }
-    journal->kind = JOURNAL_UNDO;
-    journal->change = task->latest.change;
-    return merge->request.plan.is_dry_run != 0 ? QRES_OK
-                                               : journal_commit(journal, merge);
-}
-
-static int restore_latest(struct restoration *task, bool is_directory) {
-    struct merge_job *merge = task->merge;
-    char time[QRES_MOMENT_TEXT_SIZE];
-    uint64_t count;
-
-    for (size_t i = 0; i < task->paths.count; i++) {
-        struct kept_version version;
-
-        if (version_find(task->paths.items[i], &version) &&
-            version.change > task->latest.change) {
-            task->latest = version;
-        }
-    }
-    if (task->latest.change == 0) {
+    RETURN_IF_ERROR(history_load(&task->history, merge->target, &merge->fault));
+    if (task->history.count == 0) {
         return fault_set(&merge->fault, QRES_E_ARG,
-                         "nothing to undo, because no previous version is "
-                         "kept; merge with --keep-previous to keep one");
+                         "nothing to undo, because no change is kept");
     }
-    RETURN_IF_ERROR(is_directory ? restore_directory(task)
-                                 : restore_file(task));
-    count = merge->result.changed_files;
-    qres_moment_write(
-        &(struct qres_moment){
-            .clock_ns = qres_int64(task->latest.change / 1000000 * 1000000000)},
-        time);
+    latest = &task->history.items[0].version;
+    task->count = history_count_files(&task->history, 0);
+    /* Release 0.7 erased parts of a change; the rest opens file by file. */
+    if (task->count != latest->file_count &&
+        (merge->root != NULL || latest->effect.action != QRES_CHANGE_UNKNOWN)) {
+        return fault_set(&merge->fault, QRES_E_DATA,
+                         "has only %zu of the %" PRIu64 " files of its last "
+                         "change; name the directory that contains all of them",
+                         task->count, latest->file_count);
+    }
+    for (size_t i = 0; i < task->count; i++) {
+        RETURN_IF_ERROR(add_restored_file(task, &task->history.items[i]));
+    }
+    RETURN_IF_ERROR(check_doubling(task));
+    RETURN_IF_ERROR(merge->request.plan.is_dry_run == 0 ? switch_back(task)
+                                                        : QRES_OK);
     return !merge->request.is_command
                ? QRES_OK
-               : merge_notice(merge,
-                              "restored %" PRIu64
-                              " file%s as before the merge of %s UTC",
-                              count, count == 1 ? "" : "s", time);
+               : merge_notice(
+                     merge, "undid the change of %s (%s) in %zu file%s",
+                     UTC_TEXT((int64_t)(latest->change / 1000000), SECOND),
+                     qres_change_name(latest->effect.action), task->count,
+                     task->count == 1 ? "" : "s");
 }
 
-static int list_restorable(struct restoration *task, bool is_directory) {
-    struct merge_job *merge = task->merge;
-    char *place;
-    int result;
-
-    if (is_directory) {
-        RETURN_IF_ERROR(
-            merge->request.plan.is_dry_run != 0
-                ? QRES_OK
-                : journal_open(&task->journal, merge->root, &merge->fault));
-        return version_list(merge->root, &task->paths, &merge->fault);
-    }
-    place = platform_follow_links(merge->target);
-    result =
-        string_array_add(&task->paths, place != NULL ? place : merge->target);
-    free(place);
-    return result;
-}
-
-int merge_restore_versions(struct merge_job *merge, bool is_directory) {
+int merge_undo(struct merge_job *merge) {
     struct restoration task = {.merge = merge};
-    int result = list_restorable(&task, is_directory);
+    int result = merge->root != NULL && merge->request.plan.is_dry_run == 0
+                     ? journal_open(&task.journal, merge->root, &merge->fault)
+                     : QRES_OK;
 
     if (result == QRES_OK) {
-        result = restore_latest(&task, is_directory);
+        result = restore_latest(&task);
     }
     journal_close(&task.journal);
-    string_array_free(&task.paths);
+    history_free(&task.history);
+    name_table_free(&task.own);
+    string_array_free(&task.others);
     return result;
-}
-
-/* ---- erasing ------------------------------------------------------------ */
-
-int merge_erase_versions(struct merge_job *merge, bool is_directory) {
-    struct restoration task = {.merge = merge};
-    struct kept_version version;
-    int result = list_restorable(&task, is_directory);
-    int total = 0;
-
-    for (size_t i = 0; result >= 0 && i < task.paths.count; i++) {
-        result = merge->request.plan.is_dry_run != 0
-                     ? version_find(task.paths.items[i], &version)
-                     : version_prune(task.paths.items[i], NULL, &merge->fault);
-        total += result;
-    }
-    journal_close(&task.journal);
-    string_array_free(&task.paths);
-    RETURN_IF_ERROR(result < 0 ? result : QRES_OK);
-    if (total == 0 && recorded_is_absent(merge->target) && !is_directory) {
-        return fault_set(&merge->fault, QRES_E_FOUND,
-                         "no such file or directory; check the path");
-    }
-    if (total == 0 && !is_directory &&
-        platform_exists(
-            STATE_PATH("%.*s" UNDO_DIRECTORY,
-                       (int)(platform_base_name(merge->target) - merge->target),
-                       merge->target))) {
-        return merge_notice(merge, DATASET_WARNING
-                            "has no previous version under this name; if it "
-                            "was renamed, name its directory to erase all");
-    }
-    return !merge->request.is_command
-               ? QRES_OK
-               : merge_notice(merge, "erased %d previous version%s", total,
-                              total == 1 ? "" : "s");
 }
