@@ -126,13 +126,14 @@ void platform_hint_filling(void *buffer, size_t size);
 /*
  * Locks are advisory and end when the descriptor is closed. EAGAIN means that
  * the lock is taken. Released programs use both flock and fcntl locks, which do
- * not exclude each other, so each file must keep its kind.
+ * not exclude each other, so each file must keep its kind. On an SMB share,
+ * only TRY and TRY_RECORD leave the file readable and writable for others.
  */
 enum platform_lock {
     PLATFORM_LOCK_WAIT,       /* flock, exclusive */
     PLATFORM_LOCK_TRY,        /* flock, exclusive */
     PLATFORM_LOCK_TRY_SHARED, /* flock */
-    PLATFORM_LOCK_TRY_RECORD  /* fcntl, exclusive, on the whole file */
+    PLATFORM_LOCK_TRY_RECORD  /* fcntl, exclusive */
 };
 
 int platform_lock(int fd, enum platform_lock kind);

@@ -320,29 +320,63 @@ void platform_hint_huge_pages(void *buffer, size_t size) {
 /* ---- locks -------------------------------------------------------------- */
 
 /*
+ * Locks one byte far beyond the data, because nobody else can read a locked
+ * byte on an SMB share. Windows locks the same bytes, and they conflict with
+ * the whole-file locks of release 0.7.
+ *
  * A traditional record lock belongs to the process: it does not exclude other
  * threads, and closing any descriptor of the file releases it. Linux has locks
  * that belong to the descriptor and conflict with the traditional ones.
  */
-static int lock_records(int fd) {
-    struct flock whole = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+static int lock_far_byte(int fd, enum platform_lock kind) {
+    struct flock byte = {.l_type = F_WRLCK,
+                         .l_whence = SEEK_SET,
+                         .l_start = ((off_t)1 << 62) +
+                                    (kind == PLATFORM_LOCK_TRY_RECORD),
+                         .l_len = 1};
 
 #if defined(F_OFD_SETLK)
-    int result = fcntl(fd, F_OFD_SETLK, &whole);
+    int result = fcntl(fd, F_OFD_SETLK, &byte);
 
     if (result == 0 || errno != EINVAL) {
         return result;
     }
 #endif
-    return fcntl(fd, F_SETLK, &whole);
+    return fcntl(fd, F_SETLK, &byte);
+}
+
+/*
+ * Whether flock locks all bytes of this file, as Linux does on SMB and NFS.
+ * Elsewhere only flock itself excludes release 0.7. The probe is a shared lock,
+ * which disturbs no reader. Returns 1, 0, or -1 if the lock is taken.
+ */
+static int probe_flock(int fd) {
+#if defined(__linux__)
+    struct flock first = {.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_len = 1};
+    bool is_byte_lock;
+
+    if (flock(fd, LOCK_SH | LOCK_NB) != 0) {
+        return errno == EAGAIN || errno == EACCES ? -1 : 0;
+    }
+    is_byte_lock = fcntl(fd, F_GETLK, &first) == 0 && first.l_type != F_UNLCK;
+    (void)flock(fd, LOCK_UN);
+    return is_byte_lock && (fcntl(fd, F_GETFL) & O_ACCMODE) != O_RDONLY;
+#else
+    (void)fd;
+    return 0;
+#endif
 }
 
 int platform_lock(int fd, enum platform_lock kind) {
     int operation = (kind == PLATFORM_LOCK_TRY_SHARED ? LOCK_SH : LOCK_EX) |
                     (kind == PLATFORM_LOCK_WAIT ? 0 : LOCK_NB);
+    int probe = kind == PLATFORM_LOCK_TRY ? probe_flock(fd) : 0;
 
-    if (kind == PLATFORM_LOCK_TRY_RECORD) {
-        return lock_records(fd) == 0
+    if (probe < 0) {
+        return fail_with(EAGAIN);
+    }
+    if (probe > 0 || kind == PLATFORM_LOCK_TRY_RECORD) {
+        return lock_far_byte(fd, kind) == 0
                    ? 0
                    : fail_with(errno == EACCES ? EAGAIN : errno);
     }
