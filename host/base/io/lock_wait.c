@@ -9,6 +9,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "directories.h"
+
 #define LIMIT_NAME      "QRES_LOCK_WAIT"
 #define LIMIT_DEFAULT_S 60
 #define PAUSE_MAX_MS    32
@@ -49,14 +51,33 @@ static bool await_attempt(uint64_t start_us) {
     return true;
 }
 
-int lock_wait(int fd, enum platform_lock kind) {
-    uint64_t start_us = platform_monotonic_us();
+static int retry_lock(int fd, enum platform_lock kind, uint64_t start_us) {
     int result;
 
     do {
         result = platform_lock(fd, kind);
     } while (result != 0 && await_attempt(start_us));
     return result;
+}
+
+int lock_wait(int fd, enum platform_lock kind) {
+    return retry_lock(fd, kind, platform_monotonic_us());
+}
+
+int lock_wait_open(const char *path, unsigned flags, enum platform_lock kind,
+                   bool waits, int *fd) {
+    uint64_t start_us = platform_monotonic_us();
+
+    while ((*fd = platform_open(path, flags)) >= 0) {
+        int result =
+            waits ? retry_lock(*fd, kind, start_us) : platform_lock(*fd, kind);
+
+        if (result != 0 || folder_has_file(*fd, path)) {
+            return result;
+        }
+        (void)platform_close(*fd);
+    }
+    return -1;
 }
 
 int lock_wait_directory(const char *path) {

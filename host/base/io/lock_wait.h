@@ -13,6 +13,13 @@
 
 /* Retries platform_lock with one of the PLATFORM_LOCK_TRY kinds. */
 int lock_wait(int fd, enum platform_lock kind);
+/*
+ * Opens a file and locks it, and starts again if the previous holder has
+ * replaced or removed it. Unless it `waits`, a taken lock fails at once. `*fd`
+ * is -1 if the file cannot be opened; otherwise close it, also after a failure.
+ */
+int lock_wait_open(const char *path, unsigned flags, enum platform_lock kind,
+                   bool waits, int *fd);
 /* Retries platform_lock_directory, and returns its descriptor. */
 int lock_wait_directory(const char *path);
 

@@ -367,7 +367,7 @@ static int open_target(struct qres_appender *appender, struct fault *fault) {
         RETURN_IF_ERROR(check_target_level(appender, fault));
         result = copy_text(&appender->target, path, fault);
         if (result == QRES_OK) {
-            result = row_tail_open(&appender->tail, path, fault);
+            result = fold_await(path, &appender->tail, fault);
         }
         return result == QRES_OK
                    ? fold_recover(path, &appender->tail, &appender->wish, fault)

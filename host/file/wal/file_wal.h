@@ -90,6 +90,7 @@ struct row_tail {
     char *path;
     int fd;
     bool is_own;          /* the caller records */
+    bool waits;           /* for the locks of other writers; not a recorder */
     bool has_name;        /* on the disk */
     bool has_excess;      /* bytes after `saved`, removed before any write */
     bool is_in_doubt;     /* a rollback failed: only recovery may write */
@@ -105,6 +106,15 @@ struct row_tail {
  * recorder left in its log ("Tail link") are copied into it.
  */
 int row_tail_open(struct row_tail *tail, const char *path, struct fault *fault);
+/* The same, but it and the folds of its rows wait as in lock_wait.h. */
+int row_tail_await(struct row_tail *tail, const char *path,
+                   struct fault *fault);
+/*
+ * From now on, calls on this thread share the lock of this tail instead of
+ * waiting for it, so that a binding can read a file and then extend it as one
+ * writer. Returns the previous argument, or NULL; pass it to end the loan.
+ */
+const struct row_tail *row_tail_lend(const struct row_tail *tail);
 /* Whether its name still leads to it: somebody may have taken it away. */
 bool row_tail_has_name(const struct row_tail *tail);
 /* For reading only; without rows if there is none. */
@@ -125,9 +135,13 @@ void row_tail_unlink_log(struct row_tail *tail);
  * For whoever makes a new file of that path: what was recorded for an old one
  * must not come to it. Without a tail nothing is opened. QRES_E_EXISTS if it
  * has rows and nobody `replaces` them; else they go with row_tail_clear.
+ * Waits like row_tail_await.
  */
 int row_tail_claim(struct row_tail *tail, const char *path, bool replaces,
                    struct fault *fault);
+/* The same for a recorder: it accepts rows, and never waits. */
+int row_tail_try_claim(struct row_tail *tail, const char *path,
+                       struct fault *fault);
 /* Reads a locked tail again, adds its logged rows and removes its link. */
 int row_tail_restore(struct row_tail *tail, struct fault *fault);
 /* As row_tail_open(), with a copy of the descriptor that a recorder locked. */
@@ -190,8 +204,18 @@ int fold_rows(const char *path, struct row_tail *tail,
 /* The same for what an earlier program has left in the tail. */
 int fold_recover(const char *path, struct row_tail *tail,
                  const struct pack_job *wish, struct fault *fault);
-/* The same for a file that others than a recorder want to make longer. */
+/* The same for a file whose tail is not open. Never waits. */
 int fold_left(const char *path, struct table_plan *plan, struct fault *fault);
+/*
+ * As row_tail_await, and also waits for a running append or merge. The file
+ * then stays as it is until the tail is closed.
+ */
+int fold_await(const char *path, struct row_tail *tail, struct fault *fault);
+/*
+ * Before a file is extended without a log: waits for other writers, and moves
+ * the logged rows into it. Close `*lock`, which starts as -1, in any case.
+ */
+int fold_lock_end(const char *path, int *lock, struct fault *fault);
 /*
  * Makes durable the rows that a reader now sees in the file and its tail. The
  * process that wrote them may have ended before its sync or after a failed one.

@@ -131,7 +131,8 @@ int fold_rows(const char *path, struct row_tail *tail,
 
     input_memory(&file, NULL, 0);
     if (result == QRES_OK && platform_exists(path)) {
-        result = append_lock(&lock, path, fault);
+        result =
+            append_lock_take(&lock, path, tail != NULL && tail->waits, fault);
         if (result == QRES_OK) {
             result = input_open(&file, path, fault);
         }
@@ -244,7 +245,7 @@ int fold_recover(const char *path, struct row_tail *tail,
 int fold_secure(const char *path, struct fault *fault) {
     struct fault own = {0};
     struct row_tail tail;
-    int result = row_tail_claim(&tail, path, true, &own);
+    int result = row_tail_try_claim(&tail, path, &own);
 
     if (result == QRES_OK && tail.rows.size != 0) {
         result = settle_fold(path, &tail, &own);
@@ -264,7 +265,7 @@ int fold_secure(const char *path, struct fault *fault) {
 int fold_left(const char *path, struct table_plan *plan, struct fault *fault) {
     const struct pack_job wish = {.level = default_wish.level, .plan = plan};
     struct row_tail tail;
-    int result = row_tail_claim(&tail, path, true, fault);
+    int result = row_tail_try_claim(&tail, path, fault);
 
     if (result == QRES_OK) {
         result = fold_recover(path, &tail, &wish, fault);
@@ -273,11 +274,51 @@ int fold_left(const char *path, struct table_plan *plan, struct fault *fault) {
     return result;
 }
 
+/* ---- waiting for other writers ------------------------------------------ */
+
+int fold_await(const char *path, struct row_tail *tail, struct fault *fault) {
+    int lock = -1;
+    int result = row_tail_await(tail, path, fault);
+
+    /* An append holds only this lock, and so does a merge while it commits. */
+    if (result == QRES_OK && platform_is_writable(path)) {
+        result = append_lock(&lock, path, fault);
+    }
+    if (lock >= 0) {
+        (void)platform_close(lock);
+    }
+    return result;
+}
+
+int fold_lock_end(const char *path, int *lock, struct fault *fault) {
+    for (;;) {
+        struct row_tail tail;
+        int result = row_tail_claim(&tail, path, true, fault);
+        bool has_new_log;
+
+        if (result == QRES_OK) {
+            result = fold_recover(path, &tail, &default_wish, fault);
+        }
+        if (result == QRES_OK) {
+            result = append_lock(lock, path, fault);
+        }
+        /* Its writer may still be at work, or may have crashed in a fold. */
+        has_new_log =
+            result == QRES_OK && tail.fd < 0 && platform_exists(tail.path);
+        row_tail_close(&tail);
+        if (!has_new_log) {
+            return result;
+        }
+        (void)platform_close(*lock);
+        *lock = -1;
+    }
+}
+
 /* ---- replacing the file ------------------------------------------------- */
 
 int fold_lock(const char *path, struct row_tail *tail, int *lock,
               struct fault *fault) {
-    RETURN_IF_ERROR(row_tail_open(tail, path, fault));
+    RETURN_IF_ERROR(row_tail_await(tail, path, fault));
     RETURN_IF_ERROR(fold_recover(path, tail, &default_wish, fault));
     /* The mark of an obsolete log would not match the new file. */
     RETURN_IF_ERROR(row_tail_repair(tail, fault));
@@ -287,10 +328,14 @@ int fold_lock(const char *path, struct row_tail *tail, int *lock,
 
 /* Its truncation may not be durable, so the old rows could return. */
 static int remove_empty_log(struct row_tail *tail, struct fault *fault) {
-    int result = platform_unlink(tail->path) == 0
-                     ? folder_keep(tail->path, fault)
-                     : fault_system(fault, "cannot remove the write-ahead log");
+    int result;
 
+    if (!tail->is_own) { /* the lender's lock ends with the log's name */
+        return row_tail_sync(tail, fault);
+    }
+    result = platform_unlink(tail->path) == 0
+                 ? folder_keep(tail->path, fault)
+                 : fault_system(fault, "cannot remove the write-ahead log");
     tail->is_own = false;
     row_tail_close(tail);
     return result;

@@ -10,6 +10,7 @@
 #include "directories.h"
 #include "file_wal_private.h"
 #include "input.h"
+#include "lock_wait.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -279,7 +280,7 @@ int row_tail_checkpoint(const char *path, uint64_t link,
     }
     if (result == QRES_E_STATE) {
         row_tail_close(&tail);
-        result = row_tail_claim(&tail, path, true, fault);
+        result = row_tail_try_claim(&tail, path, fault);
     }
     row_tail_close(&tail);
     return result;
@@ -287,29 +288,49 @@ int row_tail_checkpoint(const char *path, uint64_t link,
 
 /* ---- locking ------------------------------------------------------------ */
 
+static _Thread_local const struct row_tail *lent_tail;
+
+const struct row_tail *row_tail_lend(const struct row_tail *tail) {
+    const struct row_tail *previous = lent_tail;
+
+    lent_tail = tail;
+    return previous;
+}
+
+static int refuse_lock(const struct row_tail *tail, struct fault *fault) {
+    RETURN_IF_ERROR(tail->waits ? lock_wait_fault(fault, "file") : QRES_OK);
+    return fault_set(fault, QRES_E_IO,
+                     "file is locked by another process that is writing to it; "
+                     "retry when it has finished");
+}
+
+/* Without `creates`, the descriptor stays -1 if there is no tail. */
+static int lock_tail(struct row_tail *tail, const char *path, bool creates,
+                     bool waits, struct fault *fault) {
+    RETURN_IF_ERROR(prepare(tail, path, fault));
+    tail->waits = waits;
+    if (!creates && !platform_exists(tail->path)) {
+        return QRES_OK;
+    }
+    if (lent_tail != NULL && folder_has_file(lent_tail->fd, tail->path)) {
+        tail->fd = platform_duplicate(lent_tail->fd);
+    } else if (lock_wait_open(tail->path, PLATFORM_READ_WRITE | PLATFORM_CREATE,
+                              PLATFORM_LOCK_TRY, waits, &tail->fd) == 0) {
+        tail->is_own = true;
+    } else if (tail->fd >= 0) {
+        return refuse_lock(tail, fault);
+    }
+    return tail->fd < 0 ? open_failed(fault) : row_tail_restore(tail, fault);
+}
+
 int row_tail_open(struct row_tail *tail, const char *path,
                   struct fault *fault) {
-    int result = prepare(tail, path, fault);
+    return lock_tail(tail, path, true, false, fault);
+}
 
-    while (result == QRES_OK && tail->fd < 0) {
-        tail->fd =
-            platform_open(tail->path, PLATFORM_READ_WRITE | PLATFORM_CREATE);
-        if (tail->fd < 0) {
-            return open_failed(fault);
-        }
-        if (platform_lock(tail->fd, PLATFORM_LOCK_TRY) != 0) {
-            return fault_set(fault, QRES_E_IO,
-                             "file is locked by another process that is "
-                             "writing to it; retry when it has finished");
-        }
-        /* Whoever closed it just now has taken its name away. */
-        if (!row_tail_has_name(tail)) {
-            (void)platform_close(tail->fd);
-            tail->fd = -1;
-        }
-    }
-    tail->is_own = result == QRES_OK;
-    return result == QRES_OK ? row_tail_restore(tail, fault) : result;
+int row_tail_await(struct row_tail *tail, const char *path,
+                   struct fault *fault) {
+    return lock_tail(tail, path, true, true, fault);
 }
 
 int row_tail_borrow(struct row_tail *tail, const char *path, int fd,
@@ -322,19 +343,18 @@ int row_tail_borrow(struct row_tail *tail, const char *path, int fd,
 
 int row_tail_claim(struct row_tail *tail, const char *path, bool replaces,
                    struct fault *fault) {
-    int result = prepare(tail, path, fault);
-
-    if (result != QRES_OK || !platform_exists(tail->path)) {
-        return result;
-    }
-    row_tail_close(tail);
-    result = row_tail_open(tail, path, fault);
-    return result == QRES_OK && tail->rows.size != 0 && !replaces
+    RETURN_IF_ERROR(lock_tail(tail, path, false, true, fault));
+    return tail->rows.size != 0 && !replaces
                ? fault_set(fault, QRES_E_EXISTS,
                            "a write-ahead log (-tail) with rows from an "
                            "earlier recording already exists for this file; "
                            "use -f to overwrite it")
-               : result;
+               : QRES_OK;
+}
+
+int row_tail_try_claim(struct row_tail *tail, const char *path,
+                       struct fault *fault) {
+    return lock_tail(tail, path, false, false, fault);
 }
 
 /* ---- writing ------------------------------------------------------------ */

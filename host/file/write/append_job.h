@@ -41,8 +41,15 @@ struct append_job {
     struct typed_retry *retry; /* the caller's; see typed_append.c; or NULL */
 };
 
-/* Two appends at a time would write over each other: *lock is to be closed. */
+/*
+ * Two appends at a time would write over each other, so this waits as in
+ * lock_wait.h. *lock is to be closed. Never lock the file's write-ahead log
+ * while holding it: all writers take that lock first.
+ */
 int append_lock(int *lock, const char *path, struct fault *fault);
+/* The same, but a recorder never `waits`. */
+int append_lock_take(int *lock, const char *path, bool waits,
+                     struct fault *fault);
 /*
  * Looks at the file so far, which must live as long as the job. New chunks
  * are to stand at job->index.end, and nothing behind them.

@@ -7,19 +7,14 @@
 #include <string.h>
 
 #include "append_job.h"
-#include "fault.h"
+#include "lock_wait.h"
 
-/* A merge may replace the file between opening and locking it. */
-static bool is_lock_stale(int lock, const char *path) {
-    struct platform_status locked;
-    struct platform_status named;
-
-    return platform_fstat(lock, &locked) == 0 &&
-           platform_stat(path, &named) == 0 && locked.inode != named.inode;
-}
-
-int append_lock(int *lock, const char *path, struct fault *fault) {
-    *lock = platform_open(path, PLATFORM_READ_WRITE);
+int append_lock_take(int *lock, const char *path, bool waits,
+                     struct fault *fault) {
+    if (lock_wait_open(path, PLATFORM_READ_WRITE, PLATFORM_LOCK_TRY_RECORD,
+                       waits, lock) == 0) {
+        return QRES_OK;
+    }
     if (*lock < 0) {
         return errno == ENOENT && strstr(path, "://") == NULL
                    ? fault_set(fault, QRES_E_FOUND,
@@ -27,12 +22,14 @@ int append_lock(int *lock, const char *path, struct fault *fault) {
                                "compress` before appending")
                    : fault_path(fault, "cannot open for writing", path);
     }
-    if ((platform_lock(*lock, PLATFORM_LOCK_TRY_RECORD) != 0 &&
-         errno == EAGAIN) ||
-        is_lock_stale(*lock, path)) {
+    if (!waits && errno == EAGAIN) {
         return fault_set(
             fault, QRES_E_IO,
             "file is locked by another append; retry when it has finished");
     }
-    return QRES_OK;
+    return lock_wait_fault(fault, "file");
+}
+
+int append_lock(int *lock, const char *path, struct fault *fault) {
+    return append_lock_take(lock, path, true, fault);
 }

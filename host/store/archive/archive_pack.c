@@ -120,7 +120,7 @@ static int swap(const char *path, const char *next, const struct stat *before,
     int result = row_tail_open(&tail, path, fault);
 
     if (result == QRES_OK) {
-        result = append_lock(&lock, path, fault);
+        result = append_lock_take(&lock, path, false, fault);
     }
     if (result == QRES_OK &&
         (tail.rows.size != 0 || stat(path, &facts) != 0 ||

@@ -250,7 +250,7 @@ static bool delete_file(const struct retention_pass *pass,
     struct row_tail tail;
     bool is_deleted = false;
 
-    (void)row_tail_claim(&tail, file->stored->path, true, &ignored);
+    (void)row_tail_try_claim(&tail, file->stored->path, &ignored);
     if ((tail.fd < 0 || tail.is_own) &&
         access(TODAYS_ARRIVAL(pass, file), F_OK) != 0 &&
         (!tail.is_own || expected_remove(EXPECTED_TAIL, tail.path))) {
