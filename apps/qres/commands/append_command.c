@@ -42,11 +42,8 @@ struct appending {
 
 static int open_file(struct appending *task, const char *path,
                      struct fault *fault) {
-    int result = fold_left(path, NULL, fault);
+    int result = fold_lock_end(path, &task->lock, fault);
 
-    if (result == QRES_OK) {
-        result = append_lock(&task->lock, path, fault);
-    }
     if (result == QRES_OK) {
         result = input_open(&task->file, path, fault);
     }
