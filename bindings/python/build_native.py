@@ -68,6 +68,11 @@ int files_arrow(const struct scan_source *, const struct qres_selection *,
 int platform_sync_directory(const char *path);
 size_t recorded_name_size(const char *path);
 _Bool recorded_is_absent(const char *path);
+struct row_tail { int fd; ...; };
+int fold_await(const char *path, struct row_tail *, struct fault *);
+const struct row_tail *row_tail_lend(const struct row_tail *);
+void row_tail_close(struct row_tail *);
+void lock_wait_poll_with(int (*poll)(void));
 struct string_array { char **items; size_t count; ...; };
 enum dataset_entry {
     DATASET_TABLE, DATASET_SKIPPED, DATASET_HIDDEN, DATASET_OTHER, DATASET_BOOKKEEPING
@@ -242,6 +247,7 @@ static char *const QRES_VERSION_TEXT;
 extern "Python" int on_progress(void *, uint64_t, uint64_t);
 extern "Python" void on_notice(void *, const struct qres_error *);
 extern "Python" int64_t on_read(void *, uint64_t, void *, size_t);
+extern "Python" int on_lock_wait(void);
 extern "Python" int on_write(void *, const void *, size_t);
 """
 
@@ -260,6 +266,7 @@ CODE = """
 #include "dialect_survey.h"
 #include "files_row_time.h"
 #include "lake_log.h"
+#include "lock_wait.h"
 #include "number_table.h"
 #include "open_file.h"
 #include "qres-scan.h"

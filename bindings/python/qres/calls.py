@@ -1,7 +1,8 @@
 """calls.py: calls into the C library, which last: progress, Ctrl-C, errors.
 
-The library calls back between groups of rows. An exception there, such as that of
-Ctrl-C, ends its work and is raised where the call was made.
+The library calls back between groups of rows, and while it waits for a lock. An
+exception there, such as that of Ctrl-C, ends its work and is raised where the call was
+made.
 """
 
 import contextlib
@@ -23,6 +24,8 @@ Progress = Callable[[int, int], Any]
 
 SHOW_AFTER = 2.0  # seconds of work
 PROCESSORS = os.cpu_count() or 1
+
+_raised_in_wait: dict[int, BaseException] = {}  # by thread
 
 
 class Line:
@@ -152,7 +155,7 @@ class Calls:
             yield
         finally:
             self.waiting.remove(thread)
-            raised = self.raised.pop(thread, None)
+            raised = _raised_in_wait.pop(thread, self.raised.pop(thread, None))
             if raised is not None:
                 raise raised from None
 
@@ -196,6 +199,16 @@ def _keep_raised(kind: Any, value: BaseException, trace: Any) -> int:
     return 1
 
 
+def _keep_raised_in_wait(kind: Any, value: BaseException, trace: Any) -> int:
+    _raised_in_wait[threading.get_ident()] = value
+    return 1
+
+
+def on_lock_wait() -> int:
+    """Entering any Python function runs the pending signal handlers."""
+    return 0
+
+
 def on_progress(context: Any, done: int, total: int) -> int:
     calls = ffi.from_handle(context)
     if calls.progress is not None:
@@ -226,5 +239,7 @@ def on_write(context: Any, data: Any, size: int) -> int:
 
 
 ffi.def_extern()(on_notice)
+ffi.def_extern(error=1, onerror=_keep_raised_in_wait)(on_lock_wait)
+lib.lock_wait_poll_with(lib.on_lock_wait)
 for _function in (on_progress, on_write):
     ffi.def_extern(error=1, onerror=_keep_raised)(_function)
