@@ -14,6 +14,7 @@ from .errors import DataError, FileError, QresError, UsageError, notify
 from .frames import columns_of, has_range_index
 from .lazy_frames import as_stream
 from .listing import PathLike, is_absent, scratch_directory
+from .locking import sole_writer
 from .names import listed_names
 from .notes import Note
 from .retyping import NewTypes, changed_copy, describe_types
@@ -357,7 +358,7 @@ def append(path: PathLike, frame: Any, *, add_columns: bool = False,
         FileError: The file cannot be written or is locked by another process.
     """
     with local_output(path, storage_options, appends=True) as local, as_stream(
-            frame) as rows:
+            frame) as rows, sole_writer(local):
         name = display_name(os.fsdecode(path))
         is_new = not os.path.exists(local) and is_absent(local)
         if is_new or not count_rows(local) and is_placeholder(local, rows):
