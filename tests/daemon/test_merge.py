@@ -17,6 +17,8 @@ import time
 from command_faults import sweep
 from harness import BUILD, COUNT, NAMES, ROOT, run_program, tap
 
+os.environ["QRES_LOCK_WAIT"] = "0"  # test_locks.py covers the wait
+
 STRIDE = COUNT or 3
 HEAD = "time,v\n"
 TYPED = ROOT / "tests/compat/released/0.4/stored/python/widened.qres"

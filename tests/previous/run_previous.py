@@ -209,6 +209,7 @@ def main():
     except (OSError, ValueError) as error:
         sys.exit(f"{options.accepted}: {error}")
     build = options.build.resolve()
+    os.environ["QRES_LOCK_WAIT"] = "0"  # its tests hold a lock until a writer fails
     with tap.temporary_directory() as tree:
         extract(options.release, tree)
         venv = (options.venv or build / "system-python").resolve()
