@@ -104,7 +104,7 @@ if(CMAKE_GENERATOR STREQUAL Ninja AND NOT slow_build AND NOT QRES_JOIN_SOURCES)
 endif()
 sized_recorder_test(influx influx test_influx.py 100 1000
   kills_lose_and_duplicate_nothing)
-recorder_test(merge GROUP extended)
+recorder_tests(extended merge locks)
 long_recorder_test(merge durability test_merge.py 1)
 recorder_test(check GROUP extended)
 long_recorder_test(check durability test_check.py 1

@@ -7,6 +7,7 @@
 
 #include <math.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -348,5 +349,7 @@ int main(void) {
         rows.list[i].setup_func = make_path;
         rows.list[i].teardown_func = remove_path;
     }
+    /* A second writer is expected to fail. */
+    (void)setenv("QRES_LOCK_WAIT", "0", 1);
     return rows_run("recorder", &rows);
 }

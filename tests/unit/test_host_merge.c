@@ -5,6 +5,8 @@
  */
 #include "made_table.h"
 
+#include <stdlib.h>
+
 #include "qres-merge.h"
 
 static const struct qres_field fields[] = {{.name = "t", .kind = QRES_TIME_US},
@@ -109,5 +111,7 @@ int main(void) {
     ROWS_TEST(&rows, logged_rows_get_new_columns_and_are_sorted);
     ROWS_TEST(&rows, a_later_time_column_is_reported);
     ROWS_TEST(&rows, invalid_arguments_are_refused);
+    /* A second writer is expected to fail. */
+    (void)setenv("QRES_LOCK_WAIT", "0", 1);
     return rows_run("host_merge", &rows);
 }

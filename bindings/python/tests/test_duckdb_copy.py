@@ -8,6 +8,7 @@ import contextlib
 import os
 import sys
 from pathlib import Path
+from unittest import mock
 
 import duckdb
 import numpy as np
@@ -169,7 +170,8 @@ def test_write_ahead_log(directory):
     with interrupted_append(b"k.qres", b"v\n7\n"), unchanged(directory):
         with raises(duckdb.IOException, "write-ahead log.*USE_TMP_FILE false"):
             connection.execute(copy)
-        with raises(duckdb.IOException, "locked"):
+        with (raises(duckdb.IOException, "locked"),
+              mock.patch.dict(os.environ, QRES_LOCK_WAIT="0")):
             connection.execute(f"{copy} (USE_TMP_FILE false)")
     connection.execute(f"{copy} (USE_TMP_FILE false)")
     assert rows(connection, "FROM 'k.qres'") == [(0,), (1,), (7,)]

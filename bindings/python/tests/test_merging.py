@@ -10,6 +10,7 @@ import subprocess
 import sys
 from decimal import Decimal
 from pathlib import Path
+from unittest import mock
 
 import numpy as np
 import pandas as pd
@@ -337,7 +338,7 @@ def test_a_partition_key_is_not_an_index(directory):
 def test_a_merge_excludes_appends_and_can_be_cancelled(directory):
     os.chdir(directory)
     qres.write("a.qres", day(1))
-    with rejected(directory, "locked"):
+    with rejected(directory, "locked"), mock.patch.dict(os.environ, QRES_LOCK_WAIT="0"):
         qres.merge("a.qres", progress=lambda *_: qres.append("a.qres", day(2)))
 
 
