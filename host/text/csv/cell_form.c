@@ -171,7 +171,7 @@ enum qres_cell_form qres_cell_form_of(struct qres_cell cell) {
         cell.text += 3; /* U+2212, the minus sign */
         cell.size -= 3;
     }
-    for (size_t i = 0; i < cell.size; i++) {
+    for (size_t i = 0; i < cell.size && !(digits && letters); i++) {
         uint8_t byte = cell.text[i];
 
         if (is_ascii_digit(byte)) {

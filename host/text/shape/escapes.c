@@ -43,6 +43,19 @@ static int pack_distances(const int64_t *distances, size_t count,
     return result;
 }
 
+/*
+ * The context model would take a hundred times as long for the pieces of a row
+ * beyond the limit as ordinary rows take, and again for each reader.
+ */
+static bool stays_raw(const struct cell_array *cells, unsigned level) {
+    for (size_t i = 0; level != QRES_LEVEL_BEST && i < cells->count; i++) {
+        if (cells->items[i].size >= QRES_TABLE_LINE_MAX) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int qres_escapes_pack(const struct qres_escapes *escapes,
                       struct qres_text_forms *forms, struct qres_buffer *out) {
     const uint32_t *rows = escapes->rows.items;
@@ -62,8 +75,11 @@ int qres_escapes_pack(const struct qres_escapes *escapes,
     }
     result = pack_distances(distances, count, forms, out);
     free(distances);
-    return result != QRES_OK
-               ? result
+    if (result != QRES_OK) {
+        return result;
+    }
+    return stays_raw(&escapes->cells, forms->level)
+               ? qres_text_pack_raw(escapes->cells.items, count, out)
                : qres_strings_pack(escapes->cells.items, count, forms, out);
 }
 
