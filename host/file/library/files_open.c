@@ -230,6 +230,7 @@ static int convert(struct qres_file *file, struct input *in,
                  .progress = {file->options.progress, file->options.context},
                  .column_types = file->hints.column_types,
                  .level = QRES_LEVEL_FAST,
+                 .refuses_long_rows = file->is_foreign && file->has_new_rows,
                  .no_check = true}};
     struct qres_threads *threads = NULL;
     struct pack_counts counts = {0};
@@ -689,18 +690,31 @@ uint64_t files_cached_size(const struct qres_file *file) {
                : UINT64_MAX;
 }
 
-struct qres_file *files_open(const char *path,
-                             const struct qres_options *options,
-                             struct fault *fault) {
+static struct qres_file *open_path(const char *path,
+                                   const struct qres_options *options,
+                                   bool has_new_rows, struct fault *fault) {
     struct qres_file *made = files_begin(path, options, fault);
 
     if (fault->result == QRES_OK) {
+        made->has_new_rows = has_new_rows;
         (void)find_reader(made, NULL, fault);
     }
     if (NATIVE_ONLY(fault->result == QRES_OK && files_is_local(made))) {
         files_use_directory(made, NULL);
     }
     return made;
+}
+
+struct qres_file *files_open(const char *path,
+                             const struct qres_options *options,
+                             struct fault *fault) {
+    return open_path(path, options, false, fault);
+}
+
+struct qres_file *files_open_new_rows(const char *path,
+                                      const struct qres_options *options,
+                                      struct fault *fault) {
+    return open_path(path, options, true, fault);
 }
 
 int qres_open(struct qres_file **file, const char *path,

@@ -80,6 +80,7 @@ struct qres_file {
     struct table_dialect assumed; /* if the directory does not decide */
     struct platform_mutex lock;   /* of what follows, and of `qres` if a pipe */
     bool is_foreign;              /* the input is not a .qres file */
+    bool has_new_rows;            /* see files_open_new_rows */
     bool is_converted;
     bool has_inferred_times;
     bool keeps_timestamps; /* see files_types.c */
@@ -186,6 +187,13 @@ struct qres_file *files_begin(const char *path,
 struct qres_file *files_open(const char *path,
                              const struct qres_options *options,
                              struct fault *fault);
+/*
+ * The same for rows that are to be added to a table: text with a row beyond
+ * 1 MiB fails with QRES_E_LIMIT, before that row is encoded.
+ */
+struct qres_file *files_open_new_rows(const char *path,
+                                      const struct qres_options *options,
+                                      struct fault *fault);
 /*
  * files_dates.c. Lets the directory of a local file decide what the file leaves
  * open, as files_open does. `memo` may be NULL.

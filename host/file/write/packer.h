@@ -123,6 +123,7 @@ struct pack_job {
     bool quotes_strings;     /* of a new text table; see qres_dialect */
     bool checks_times;       /* of a new text table; see time_check.h */
     bool checks_numbers;     /* append: see number_guard.c */
+    bool refuses_long_rows;  /* instead of storing them as malformed rows */
     uint32_t group;          /* rows; 0: the default */
     const struct tail *tail; /* append: the file so far; or NULL */
     const uint8_t *before;   /* bytes of the input read already */

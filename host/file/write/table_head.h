@@ -52,6 +52,9 @@ const char *table_limits_exceeded(const struct table_head *head,
 /* For readers: QRES_E_LIMIT if a limit hides the columns of the input. */
 int table_limits_check(const struct table_head *head,
                        const struct pack_job *job, struct fault *fault);
+/* Replaces the reason if the source has refused a long row. */
+void table_limits_explain(const struct qres_table_encoder *source,
+                          uint64_t rows_before, struct fault *fault);
 
 /* ==== Long preambles (table_head.c) ======================================= */
 

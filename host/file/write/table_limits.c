@@ -5,7 +5,9 @@
  */
 #include "fault.h"
 #include "table_head.h"
+#include "text_csv.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #define LONG_LINE_CELLS 64 /* prose has fewer commas */
@@ -95,4 +97,15 @@ int table_limits_check(const struct table_head *head,
                            "%s; split it into tables with fewer columns, and "
                            "check the line endings",
                            reason);
+}
+
+void table_limits_explain(const struct qres_table_encoder *source,
+                          uint64_t rows_before, struct fault *fault) {
+    uint32_t row = qres_table_encoder_long_row(source);
+
+    if (row != 0 && fault->result == QRES_E_LIMIT) {
+        *fault = (struct fault){0};
+        (void)fault_set(fault, QRES_E_LIMIT, QRES_LONG_ROW_REASON,
+                        rows_before + row);
+    }
 }

@@ -14,6 +14,7 @@
 #include "internal/encoder_borrow.h"
 #include "native_only.h"
 #include "small_table.h"
+#include "table_head.h"
 #include "text_csv.h"
 #include "thread_pool.h"
 
@@ -928,6 +929,9 @@ static int open_source(struct table_packer *table) {
     if (result == QRES_OK && bound_is_chosen(&job->choice)) {
         qres_table_encoder_limit(table->source, BOUND_TABLE_TEXT_MAX);
     }
+    if (result == QRES_OK && job->refuses_long_rows) {
+        qres_table_encoder_refuse_long_rows(table->source);
+    }
     if (result == QRES_OK) {
         qres_table_encoder_format(table->source, pack_text_format(job));
         qres_table_encoder_level(table->source, job->level);
@@ -966,6 +970,7 @@ int pack_table(const struct pack_job *job, struct pack_counts *counts,
         result = table.columns == NULL
                      ? fault_set(fault, QRES_E_MEMORY, "out of memory")
                      : put_groups(&table);
+        table_limits_explain(table.source, counts->rows, fault);
     }
     packer_close(&table.packer);
     schema_builder_close(&table.schema);

@@ -873,6 +873,17 @@ void qres_table_encoder_limit(struct qres_table_encoder *encoder,
     encoder->rows_in.most = text_max;
 }
 
+void qres_table_encoder_refuse_long_rows(struct qres_table_encoder *encoder) {
+    encoder->rows_in.refuses_long_rows = true;
+}
+
+uint32_t qres_table_encoder_long_row(const struct qres_table_encoder *encoder) {
+    const struct qres_row_reader *rows_in = &encoder->rows_in;
+
+    return rows_in->refuses_long_rows && rows_in->is_inside ? rows_in->rows + 1
+                                                            : 0;
+}
+
 void qres_table_encoder_format(struct qres_table_encoder *encoder,
                                unsigned format) {
     encoder->format = format;

@@ -434,6 +434,18 @@ static int keep_row(struct qres_row_reader *rows_in,
     return qres_buffer_put(&rows_in->odd, &odd, 1);
 }
 
+/* False if the row, even one with bad quotes, may go on beyond the buffer. */
+static bool cut_buffered(const struct qres_row_reader *rows_in,
+                         const struct qres_cut *cut, uint32_t columns,
+                         struct qres_row *row, struct qres_span *spans) {
+    size_t from = rows_in->used + rows_in->lead;
+    const uint8_t *text = rows_in->text.data + from;
+
+    return qres_row_cut(row, cut, text, rows_in->text.size - from, spans,
+                        columns) &&
+           (!is_awaited(cut, row->size) || text[row->size - 1] == '\n');
+}
+
 static int cut_next(struct qres_row_reader *rows_in,
                     const struct qres_dialect *dialect, struct qres_row *row,
                     struct qres_span *spans) {
@@ -448,10 +460,7 @@ static int cut_next(struct qres_row_reader *rows_in,
         want *= 2;
         cut.whole = rows_in->ended;
     } while (result == QRES_OK &&
-             !qres_row_cut(row, &cut,
-                           rows_in->text.data + rows_in->used + rows_in->lead,
-                           rows_in->text.size - rows_in->used - rows_in->lead,
-                           spans, dialect->columns));
+             !cut_buffered(rows_in, &cut, dialect->columns, row, spans));
     if (result == QRES_OK && row->irregular &&
         ++rows_in->failures == FAILURES_MAX) {
         rows_in->flat = true;
@@ -544,6 +553,9 @@ int qres_row_reader_group(struct qres_row_reader *rows_in,
             break;
         }
         note_unsplit(rows_in, &row);
+        if (rows_in->is_inside && rows_in->refuses_long_rows) {
+            return QRES_E_LIMIT;
+        }
         row.size += rows_in->lead;
         result = row_fits(dialect, &row) && rows_in->lead == 0
                      ? keep_row(rows_in, dialect, spans, &row)

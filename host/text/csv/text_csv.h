@@ -75,6 +75,7 @@ struct qres_row_reader {
     bool ended;
     bool flat;
     bool is_inside; /* the next bytes are the rest of a line that is too long */
+    bool refuses_long_rows;  /* with QRES_E_LIMIT; `is_inside` is then set */
     uint32_t failures;       /* of quotes, so far */
     uint32_t rows;           /* in the group */
     bool open;               /* its last row has no line ending */
@@ -88,6 +89,12 @@ struct qres_row_reader {
  * of which a group has 17 at most, need a little room.
  */
 #define QRES_ROW_READER_MOST (QRES_TABLE_TEXT_MAX - 64)
+
+/* The reason for such a refusal, given the row's number as a uint64_t. */
+#define QRES_LONG_ROW_REASON                                                   \
+    "row %" PRIu64                                                             \
+    " exceeds the limit of 1 MiB; correct it, or remove the zero bytes "       \
+    "that a power cut left with `tr -d '\\000'`"
 
 /* Has `size` bytes at hand beyond `used`, or all there are. */
 int qres_row_reader_fill(struct qres_row_reader *rows_in, size_t size);

@@ -377,6 +377,10 @@ QRES_MUST_CHECK int qres_table_encoder_start(
  */
 void qres_table_encoder_limit(struct qres_table_encoder *encoder,
                               size_t text_max);
+/* From here on, a row beyond QRES_TABLE_LINE_MAX fails with QRES_E_LIMIT. */
+void qres_table_encoder_refuse_long_rows(struct qres_table_encoder *encoder);
+/* The place of that row after the last group, from 1; 0 without a refusal. */
+uint32_t qres_table_encoder_long_row(const struct qres_table_encoder *encoder);
 /*
  * Groups from here on have only shapes that readers of this format know
  * (QRES_FORMAT); without a call, of the newest.
