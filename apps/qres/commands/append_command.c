@@ -111,6 +111,7 @@ static int add_rows(struct appending *task, const char *path,
     next.no_cross = options->no_cross;
     next.group = options->group;
     next.checks_numbers = true;
+    next.refuses_long_rows = true;
     next.time = (struct time_choice){.columns = options->time,
                                      .format = options->time_format};
     if (result == QRES_OK) {

@@ -271,8 +271,8 @@ int merge_join_without_keys(struct joined *joined, const char *target,
         return 0;
     }
     for (size_t i = 0; i < 2 && ignored.result == QRES_OK; i++) {
-        files[i] = files_open(i == 0 ? target : path,
-                              i == 0 ? &stored : options, &ignored);
+        files[i] = files_open_new_rows(i == 0 ? target : path,
+                                       i == 0 ? &stored : options, &ignored);
         (void)(ignored.result == QRES_OK && files_know(files[i], &ignored));
     }
     if (ignored.result == QRES_OK) {

@@ -62,7 +62,7 @@ struct qres_file *merge_open_file(const struct merge_job *merge, size_t index,
                                    .earlier = &none},
             fault);
     } else {
-        file = files_open(input->path, &own, fault);
+        file = files_open_new_rows(input->path, &own, fault);
     }
     if (fault->result == QRES_OK &&
         (input->member == NULL || input->member->scratch != NULL)) {

@@ -626,7 +626,7 @@ static int divide_input(struct input_router *router, struct qres_file **file,
     muted.memory_max = 0; /* it limits the sort, not a row group */
     if (routes->keys.count != 0) {
         muted.hints = merge_survey(router->path).is_stored ? NULL : muted.hints;
-        *file = files_open(router->path, &muted, &merge->fault);
+        *file = files_open_new_rows(router->path, &muted, &merge->fault);
         RETURN_IF_ERROR(merge->fault.result);
         RETURN_IF_ERROR(files_know(*file, &merge->fault));
         RETURN_IF_ERROR(find_key_sources(router, *file, fields));

@@ -321,6 +321,7 @@ static int begin_union_rows(struct union_rows *rows,
     rows->guard.tracker.has_only_rows = rows->part.has_only_rows;
     rows->guard.visit = visit_joined_line;
     rows->guard.context = rows;
+    rows->reader.refuses_long_rows = true;
     rows->guard.offset = rows->part.head_size;
     RETURN_IF_ERROR(qres_layout_rows_begin(&rows->reader, from));
     return end > from && end <= from + QRES_TABLE_HEAD_MAX &&
@@ -331,8 +332,14 @@ static int begin_union_rows(struct union_rows *rows,
 }
 
 static int visit_next_rows(struct union_rows *rows) {
-    RETURN_IF_ERROR(
-        qres_row_reader_group(&rows->reader, &rows->dialect, ROWS_AT_ONCE));
+    int result =
+        qres_row_reader_group(&rows->reader, &rows->dialect, ROWS_AT_ONCE);
+
+    if (result == QRES_E_LIMIT && rows->reader.is_inside) {
+        return fault_set(rows->fault, QRES_E_DATA, QRES_LONG_ROW_REASON,
+                         rows->part.rows + rows->reader.rows + 1);
+    }
+    RETURN_IF_ERROR(result);
     return qres_layout_guard_check(&rows->guard, &rows->reader);
 }
 
