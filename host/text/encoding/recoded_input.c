@@ -151,6 +151,7 @@ static int read_raw(struct recoder *recoder, struct fault *fault) {
 
 static int refill(struct recoder *recoder, struct fault *fault) {
     struct qres_buffer *text = &recoder->text;
+    size_t held = text->size; /* of an incomplete field */
     struct qres_cell complete;
     size_t size;
     int result = read_raw(recoder, fault);
@@ -166,7 +167,8 @@ static int refill(struct recoder *recoder, struct fault *fault) {
     complete = qres_buffer_view(text);
     if (result == QRES_OK && NATIVE_ONLY(recoder->how.goal != RECODING_EXACT)) {
         if (!recoder->is_ended && text->size < FIELD_MAX) {
-            complete.size = text_complete_size(complete);
+            size = text_complete_size(qres_cell_after(complete, held));
+            complete.size = size != 0 ? held + size : 0;
         }
         size = complete.size;
         result = convert(recoder, &complete, fault);
