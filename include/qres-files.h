@@ -462,7 +462,8 @@ struct qres_plan {
  *
  * Returns 0, QRES_E_EXISTS if the mode is QRES_NEW and the file exists,
  * QRES_E_ARG if the plan is invalid, or QRES_E_IO if the file cannot be written
- * or another QRES_APPEND appender has it open.
+ * or another writer keeps it locked for 60 seconds ($QRES_LOCK_WAIT), as an
+ * open QRES_APPEND appender does.
  */
 int qres_appender_open(struct qres_appender **appender, const char *path,
                        const struct qres_plan *plan,
