@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""test_locks.py: qres.append and qres.merge wait for other writers.
+"""test_writers_wait.py: qres.append and qres.merge wait for other writers.
 
-Usage: test_locks.py TREE QRES. One TAP row per test.
+Usage: test_writers_wait.py TREE QRES. One TAP row per test.
 """
 
 import _thread
