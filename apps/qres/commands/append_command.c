@@ -42,11 +42,8 @@ struct appending {
 
 static int open_file(struct appending *task, const char *path,
                      struct fault *fault) {
-    int result = fold_left(path, NULL, fault);
+    int result = fold_lock_end(path, &task->lock, fault);
 
-    if (result == QRES_OK) {
-        result = append_lock(&task->lock, path, fault);
-    }
     if (result == QRES_OK) {
         result = input_open(&task->file, path, fault);
     }
@@ -114,6 +111,7 @@ static int add_rows(struct appending *task, const char *path,
     next.no_cross = options->no_cross;
     next.group = options->group;
     next.checks_numbers = true;
+    next.refuses_long_rows = true;
     next.time = (struct time_choice){.columns = options->time,
                                      .format = options->time_format};
     if (result == QRES_OK) {
