@@ -106,6 +106,8 @@ sized_recorder_test(influx influx test_influx.py 100 1000
   kills_lose_and_duplicate_nothing)
 recorder_tests(extended merge locks)
 long_recorder_test(merge durability test_merge.py 1)
+recorder_test(archive GROUP extended)
+long_recorder_test(archive durability test_archive.py 1)
 recorder_test(check GROUP extended)
 long_recorder_test(check durability test_check.py 1
   interrupted_repair_destroys_and_hides_nothing crashes_are_no_loss)

@@ -7,15 +7,14 @@ Usage: test_merge.py BUILD [STRIDE] [CASE...]. Prints TAP.
 import fcntl
 import json
 import os
-import pty
 import random
 import shutil
-import subprocess
 import sys
 import time
+from collections import Counter
 
 from command_faults import sweep
-from harness import BUILD, COUNT, NAMES, ROOT, run_program, tap
+from harness import COUNT, NAMES, ROOT, run_program, tap
 
 os.environ["QRES_LOCK_WAIT"] = "0"  # test_locks.py covers the wait
 
@@ -147,11 +146,11 @@ def random_edits_match_a_model(root):
         if "sort" in words or "replace" in words:
             expected.sort(key=lambda row: row[0])
         line = f"-f a.qres b.qres c.csv --group 50 {words}"
-        if seed % 4 == 3 and any(
-                sum(row[0] == end for row in parts[0])
-                > sum(row[0] == end for part in parts[1:] for row in part)
-                for span in spans for end in span):
-            refused(root, f"merge {line}", 2, "has more rows")
+        stored, new = (Counter(hour for part in some for hour, _ in part)
+                       for some in (parts[:1], parts[1:]))
+        if seed % 4 == 3 and any(low <= hour <= high for hour in stored - new
+                                 for low, high in spans):
+            refused(root, f"merge {line}", 2, "--from")
             continue
         merge(root, line)
         assert text(root) == HEAD + "".join(
@@ -255,7 +254,7 @@ def likely_mistakes_delete_nothing(root):
     assert merge(root, "a.qres --delete --from 1750000003000")["rows"] == 3
     store(root, "a", HEAD + rows(range(200)))
     store(root, "b", HEAD + "2000-01-01T00:00:00,0\n" + rows(range(190, 200)))
-    refused(root, "merge a.qres b.csv --replace", 2, "200 rows by only 11")
+    refused(root, "merge a.qres b.csv --replace", 2, "no new row replaces")
     assert merge(root, f"a.qres b.csv --replace --from {stamp(9)}")["rows"] == 20
     for content in (HEAD, "Zeit,v\n" + rows(range(9))):
         (root / "b.csv").write_text(content)
@@ -271,7 +270,8 @@ def a_deletion_is_named_and_can_be_tried(root):
     refused(root, f"merge {line} --dry-run -o b.qres", 0, "dry run")
     refused(root, f"merge {line} --dry-run -o a.qres", 3, "exists")
     tried, done = merge(root, f"{line} --dry-run"), merge(root, line)
-    assert tried | {"dry_run": False, "said": done["said"]} == done, (tried, done)
+    assert tried | {"dry_run": False, "keeps_previous": True,
+                    "said": done["said"]} == done, (tried, done)
     assert (done["time_column"], done["last_deleted"]) == ("at", f"{stamp(4)}+02:00")
     store(root, "a", HEAD + rows(range(3)))
     write_log(root / "a.qres-tail", range(3, 9))
@@ -321,7 +321,7 @@ def doubtful_columns_delete_nothing(root):
     store(root, "b", content, "--time end")
     store(root, "c", content, "--time sent")
     for inputs in ("a.qres", "-f c.qres b.qres"):
-        refused(root, f"merge {inputs} --delete --to {stamp(5)}", 2, "with --time")
+        refused(root, f"merge {inputs} --delete --to {stamp(5)}", 2, " --time")
     assert 'instead of "end"' in merge(root, "-f c.qres b.qres")["said"]
     assert merge(root, f"a.qres --delete --to {stamp(5)} --time end")["rows"] == 8
     content = "sent,time,v\n" + "".join(
@@ -339,59 +339,21 @@ def timed_rows(head, *hours):
     return head + "".join(",".join(map(stamp, row)) + ",1\n" for row in hours)
 
 
-def an_interval_is_selected_by_its_start(root):
-    for head in ("start,end,v\n", "interval_start,interval_end,v\n",
-                 "Valid From (UTC),Valid To (UTC),v\n"):
-        store(root, "a", timed_rows(head, (0, 1), (1, 2), (2, 3), (3, 4)))
-        store(root, "b", timed_rows(head, (2, 4)))
-        for words in f"--delete --to {stamp(1)}", "b.csv --replace":
-            assert merge(root, f"a.qres {words}")["time_column"] == head.split(",")[0]
-        assert text(root) == timed_rows(head, (1, 2), (2, 4), (3, 4))
-    for head in "end,start,v\n", "start,received,v\n":
-        store(root, "a", timed_rows(head, (0, 1), (1, 2), (2, 3)))
-        refused(root, f"merge a.qres --delete --to {stamp(1)}", 2, "with --time")
-
-
-def intervals_are_found_by_names_or_values(root):
-    deletion = f"a.qres --delete --to {stamp(1)}"
-    apart, adjoining = [(0, 1), (2, 3), (4, 7)], [(0, 1), (1, 2), (2, 4), (6, 7)]
-    cases = [(names, apart) for names in (
-        "Interval Beginning,Interval Ending", "from,till", "Start (UTC),End",
-        "debut,fin", "van,tot", "check_in,check_out", "first_seen,last_seen")]
-    cases += [("t0,t1", hours) for hours in (
-        adjoining, adjoining[::-1], sorted(adjoining * 2))]
-    for names, hours in cases:
+def any_rival_requires_a_choice(root):
+    """Also the end of an interval, and a rival that would select the same rows."""
+    for names, delays in (("start,end", (0, 4)), ("end,start", (4, 0)),
+                          ("Valid From (UTC),Valid To (UTC)", (0, 4)),
+                          ("t0,t1", (0, 4)), ("sent,seen,stored", (0, 2, 1)),
+                          ("contract_start,contract_end,read_at", (0, 4, 2))):
         head = names + ",v\n"
-        store(root, "a", timed_rows(head, *hours), "--group 3")
-        assert merge(root, deletion)["time_column"] == names.split(",")[0], names
-        assert text(root) == timed_rows(head, *(row for row in hours if row[0]))
-    for names, hours in (("t0,t1", apart), ("t1,t0", [row[::-1] for row in adjoining]),
-                         ("sent,received", adjoining), ("issued,valid", adjoining)):
-        store(root, "a", timed_rows(names + ",v\n", *hours))
-        refused(root, "merge " + deletion, 2, "with --time")
-
-
-def a_third_timestamp_rivals_an_interval(root):
-    for names, delays in (("contract_start,contract_end,read_at", (0, 4, 2)),
-                          ("start,measured,end", (0, 2, 4)), ("t0,t1,seen", (0, 4, 2)),
-                          ("start_time,end_time,measured", (0, 4, 2))):
         hours = [[start + delay for delay in delays] for start in range(0, 16, 4)]
-        store(root, "a", timed_rows(names + ",v\n", *hours))
-        for words in f"--delete --to {stamp(1)}", "a.csv --update":
-            refused(root, f"merge a.qres {words}", 2, "with --time")
-        assert merge(root, f"a.qres --delete --to {stamp(3)}")["deleted_rows"] == 1
-
-
-def candidates_that_agree_need_no_choice(root):
-    head, hours = "sent,seen,stored,v\n", [(i, i + 2, i + 1) for i in range(0, 20, 4)]
-    store(root, "a", timed_rows(head, *hours))
-    store(root, "b", timed_rows(head, *hours[2:4]))
-    for words in f"--to {stamp(2)}", f"--from {stamp(1)} --to {stamp(5)}":
-        refused(root, f"merge a.qres --delete {words}", 2, "with --time")
-    assert merge(root, "a.qres b.csv --replace -o c.qres")["deleted_rows"] == 2
-    assert not merge(root, f"a.qres --delete --to {stamp(3)} -q")["said"]
-    assert text(root) == timed_rows(head, *hours[1:])
-    refused(root, f"merge a.qres --delete --to {stamp(5)}", 2, "with --time")
+        store(root, "a", timed_rows(head, *hours))
+        for words in f"--delete --to {stamp(3)}", "a.csv --update", "a.csv --replace":
+            refused(root, f"merge a.qres {words}", 2, "as in --time '")
+        merge(root, f"a.qres --delete --to {stamp(3)} --time {delays.index(0)}")
+        # The choice is stored.
+        assert merge(root, f"a.qres --delete --to {stamp(7)}")["deleted_rows"] == 1
+        assert text(root) == timed_rows(head, *hours[2:])
 
 
 def an_update_replaces_only_its_rows(root):
@@ -403,7 +365,7 @@ def an_update_replaces_only_its_rows(root):
         assert report["deleted_rows"] == 2, report
         assert text(root, "a", encoding) == head + "".join(
             rows([hour], fixed if hour in (1, 92, 96) else form) for hour in range(97))
-    refused(root, "merge a.qres b.csv --replace", 2, "96 rows by only 9; use --update")
+    refused(root, "merge a.qres b.csv --replace", 2, "keep such rows with --update")
 
 
 def an_update_tells_sensors_apart(root):
@@ -414,12 +376,12 @@ def an_update_tells_sensors_apart(root):
         [2], "{t},x,1,6\n{t},x,NA,7\n{t},z,1,8\n"))
     store(root, "d", HEAD + rows([1, 2]) + ",1\n")
     for line, status, words in (
-            ("b.csv --replace", 2, "other sensors with --key"),
+            ("b.csv --replace", 2, "--key 'site'"),
             ("b.csv c.csv --key site,n", 2, "two new rows differ"),
             ("b.csv --update", 2, "both row 5 and row 6"),
             ("b.csv --key n", 2, "both row 5 and row 7"),
             ("b.csv --key sight", 2, "unknown column"),
-            ("b.csv --key n --replace", 2, "cannot be combined"),
+            ("b.csv --update --replace", 2, "cannot be combined"),
             ("d.csv --key n", 4, "lacks the key"),
             ("d.csv --update", 4, "no valid timestamp"),
             ("--update", 2, "requires new rows")):
@@ -661,60 +623,24 @@ def kept_versions(root):
     return sorted(path for path in root.rglob(".qres-undo/*/*"))
 
 
-def a_version_is_kept_on_request_and_restored(root):
-    store(root, "a", HEAD + rows(range(48)))
-    (root / "a.qres").chmod(0o640)
-    old, inode = (root / "a.qres").read_bytes(), (root / "a.qres").stat().st_ino
-    delete = f"a.qres --delete --to {stamp(6)} --keep-previous"
-    assert merge(root, delete)["keeps_previous"]
-    assert merge(root, delete)["changed_files"] == 0  # a repetition keeps the version
-    [kept] = kept_versions(root)
-    assert kept.stat().st_ino == inode
-    qres(root, "merge a.qres --undo --dry-run")
-    assert text(root) == HEAD + rows(range(6, 48))
-    qres(root, "merge a.qres --undo")
-    assert (root / "a.qres").read_bytes() == old and not (root / ".qres-undo").exists()
-    assert (root / "a.qres").stat().st_mode & 0o777 == 0o640
-    refused(root, "merge a.qres --undo", 2, "nothing to undo")
-    merge(root, delete)
-    write_log(root / "a.qres-tail", range(48, 50))
-    refused(root, "merge a.qres --undo", 4, "lose newer rows")
-    qres(root, "append a.qres -", input=rows([50]).encode())
-    refused(root, "merge a.qres --undo", 4, "lose newer rows")
-    report = merge(root, f"a.qres --delete --to {stamp(7)}")
-    assert "erased" in report["warnings"][0] and not report["keeps_previous"], report
-    assert not (root / ".qres-undo").exists()
-
-
-def a_terminal_keeps_a_version_and_says_so(root):
-    store(root, "a", HEAD + rows(range(48)))
-    main, terminal = pty.openpty()
-    subprocess.run([BUILD / "qres", "merge", "-q", "a.qres", "--delete", "--to",
-                    stamp(6)], cwd=root, stderr=terminal, check=True)
-    said = os.read(main, 999).decode()
-    assert "`qres merge a.qres --undo`" in said and "--discard-previous" in said, said
-    new = (root / "a.qres").read_bytes()
-    assert len(kept_versions(root)) == 1
-    qres(root, "merge a.qres --discard-previous")
-    assert not (root / ".qres-undo").exists() and (root / "a.qres").read_bytes() == new
-
-
-def a_gap_in_a_replacement_is_refused(root):
+def a_replaced_row_needs_a_successor(root):
     store(root, "a", HEAD + rows(range(2000)))
-    for strays in ([-200_000], [600], [2100, 2101], range(-200_000, -199_800)):
-        (root / "b.csv").write_text(HEAD + rows([*strays, *range(900, 1900)]))
-        refused(root, "merge a.qres b.csv --replace", 2, "have a gap")
-    (root / "b.csv").write_text(HEAD + rows([*range(500), *range(600, 999)]))
-    refused(root, "merge a.qres b.csv --replace", 2, "have a gap")
-    merge(root, f"a.qres b.csv --replace --from {stamp(0)} --to {stamp(999)}")
-    assert merge(root, "a.qres b.csv --replace")["rows"] == 1900  # the gap is empty
+    for hours in ([-200_000, *range(900, 1900)], [600, *range(900, 1900)],
+                  [*range(900, 1900), 2100], [3, 45], range(0, 2000, 2),
+                  [*range(500), *range(501, 999)]):
+        (root / "b.csv").write_text(HEAD + rows(hours))
+        refused(root, "merge a.qres b.csv --replace", 2, "no new row replaces")
+    said = qres(root, "merge a.qres b.csv --replace", 2).stderr.decode()
+    merge(root, "a.qres b.csv --replace " + said[said.index("--from"):].split(" (")[0])
+    assert text(root) == HEAD + rows([*range(500), *range(501, 2000)])
+    assert merge(root, "a.qres b.csv --replace")["changed_files"] == 0
 
 
 def new_rows_do_not_override_each_other(root):
     store(root, "a", "time,sensor,v\n" + rows([0], "{t},a,1\n{t},b,2\n"))
     (root / "b.csv").write_text(
         "time,sensor,v\n" + rows(range(1, 6), "{t},a,1\n{t},b,2\n"))
-    refused(root, "merge a.qres b.csv --update", 2, "tell them apart to --key")
+    refused(root, "merge a.qres b.csv --update", 2, "apart with --key 'sensor'")
     assert merge(root, "a.qres b.csv --key sensor")["rows"] == 12
 
 
@@ -802,8 +728,6 @@ def a_directory_changes_only_the_affected_files(root):
     report = merge(root, f"plant --delete --to {stamp(1)} --discard-previous")
     assert report["rows"] == 95, report
     assert not list(root.rglob(".qres-undo"))
-    refused(root, "merge plant/site=n/0.qres plant/site=n/1.qres --delete --to "
-            + stamp(30), 2, "name the directory")
 
 
 def calendar_keys_are_checked_against_the_rows(root):
@@ -855,8 +779,7 @@ def parts_of_a_directory_do_not_receive_each_other(root):
 def files_of_two_sensors_are_not_made_unique_silently(root):
     store(root, "d/north", HEAD + rows(range(9)))
     store(root, "d/south", HEAD + rows(range(5, 12)))
-    [warning] = merge(root, "d --unique")["warnings"]
-    assert "south.qres" in warning and "would revert" in warning, warning
+    assert merge(root, "d --unique")["duplicate_rows"] == 4  # consecutive exports
     store(root, "d/south", HEAD + rows([5]) + rows([6], "{t},0.25\n"))
     refused(root, "merge d --unique", 2, "other sensors")
     store(root, "d/south", HEAD + rows(range(9)))
@@ -898,7 +821,7 @@ def a_merge_keeps_notes_and_an_unfinished_line(root):
             assert len(records(root)) == 20 - ("delete" in words) + ("b." in words)
 
 
-def a_new_row_among_parallel_files_is_refused(root):
+def a_key_chooses_among_parallel_files(root):
     head = "time,pump,v\n"
     for pump in "ab":
         store(root, f"d/{pump}", head + rows(range(9), "{t}," + pump + ",{h}\n"))
@@ -907,6 +830,10 @@ def a_new_row_among_parallel_files_is_refused(root):
     assert merge(root, "d fix.csv --key pump")["warnings"] == []
     assert "0.25" in text(root, "d/a") and "0.25" not in text(root, "d/b")
     (root / "fix.csv").write_text(head + rows([9], "{t},a,0.25\n"))
+    refused(root, "merge d fix.csv --update", 2, "or add --key 'pump'")
+    merge(root, "d fix.csv --key pump")
+    assert text(root, "d/a").count("0.25") == 2 and "0.25" not in text(root, "d/b")
+    (root / "fix.csv").write_text(head + rows([9], "{t},c,0.25\n"))
     refused(root, "merge d fix.csv --key pump", 2, "another sensor")
 
 
@@ -964,10 +891,7 @@ CASES = (
     doubtful_zones_delete_nothing,
     rows_keep_their_times_or_are_refused,
     doubtful_columns_delete_nothing,
-    an_interval_is_selected_by_its_start,
-    intervals_are_found_by_names_or_values,
-    a_third_timestamp_rivals_an_interval,
-    candidates_that_agree_need_no_choice,
+    any_rival_requires_a_choice,
     an_update_replaces_only_its_rows,
     an_update_tells_sensors_apart,
     a_merge_removes_the_files_of_killed_ones,
@@ -985,9 +909,7 @@ CASES = (
     a_rewriting_append_continues_an_interrupted_one,
     faults_leave_the_old_or_the_new_typed_file,
     faults_leave_the_old_or_the_new_table,
-    a_version_is_kept_on_request_and_restored,
-    a_terminal_keeps_a_version_and_says_so,
-    a_gap_in_a_replacement_is_refused,
+    a_replaced_row_needs_a_successor,
     new_rows_do_not_override_each_other,
     copied_row_groups_give_the_same_table,
     a_key_of_the_path_is_not_stored,
@@ -1001,7 +923,7 @@ CASES = (
     a_locked_file_of_a_directory_is_named,
     a_join_keeps_an_unfinished_line,
     a_merge_keeps_notes_and_an_unfinished_line,
-    a_new_row_among_parallel_files_is_refused,
+    a_key_chooses_among_parallel_files,
     a_merge_without_a_change_keeps_the_text,
     the_state_of_a_recorder_is_refused,
     faults_leave_the_old_or_the_new_directory,

@@ -14,6 +14,7 @@ import shutil
 import subprocess
 import sys
 import warnings
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pandas as pd
@@ -190,7 +191,10 @@ LAYOUTS = {
     "calendar": lambda rows: "site=" + rows.site + rows.time.dt.strftime(
         "/year=%Y/month=%m/day=%-d/rows"),
     "sensors": lambda rows: "site=" + rows.site + "/" + rows.sensor,
+    "directories": lambda rows: rows.sensor + rows.time.dt.strftime("/%F"),
     "exports": lambda rows: "export-" + (rows.n % 3).astype(str)}
+DIRECTORY_ACTIONS = (*ACTIONS, "replace sensor", "unnamed sensor", "delete sensor",
+                     "unique", "compact")
 KINDS = ("text", "day first", "typed")
 COLUMNS = ["time", "site", "sensor", "n"]
 FIRST_DAY = pd.Timestamp("2025-06-29")
@@ -203,6 +207,36 @@ def as_list(rows):
 
 def tree():
     return {path: path.is_file() and path.read_bytes() for path in Path("d").rglob("*")}
+
+
+def read_by_command():
+    done = subprocess.run([sys.argv[2], "cat", "-q", "d"], capture_output=True,
+                          text=True, check=False)
+    if done.returncode != 0:
+        raise qres.DataError(done.stderr)
+    return pd.read_csv(io.StringIO(done.stdout), parse_dates=["time"])
+
+
+def read_by_python():
+    with qres.open("d") as table:
+        return table.to_pandas()
+
+
+READERS = (read_by_command, read_by_python,
+           lambda: Archive.duckdb.sql("FROM read_qres('d')").df(),
+           lambda: qres.scan_polars("d").collect().to_pandas(),
+           lambda: qres.read_dask("d").compute(scheduler="synchronous"))
+
+
+def read_each():
+    """The rows of each reader, or None where it has failed because of a merge."""
+    for reader in READERS:
+        try:
+            yield as_list(reader())
+        except Exception as error:  # each framework has its own types
+            if not any(words in str(error) for words in ("interrupted", "open")):
+                raise
+            yield None
 
 
 def tables():
@@ -218,9 +252,9 @@ class Archive:
         self.layout, self.kind = draw.choice(list(LAYOUTS)), draw.choice(KINDS)
         # With a step of a minute, the files have row groups that can be copied.
         self.step = pd.Timedelta(minutes=1 if draw.random() < 0.2 else 180)
-        self.has_sites = self.layout not in ("days", "exports")
+        self.has_sites = self.layout not in ("days", "directories", "exports")
         self.rows = self.make_rows(0, 72, "ns" if self.has_sites else "n", "ab")
-        self.before = None
+        self.history = []  # the rows and files before each change
         shutil.rmtree("d", ignore_errors=True)
         names = LAYOUTS[self.layout](self.rows)
         for name, rows in self.rows.groupby(names):
@@ -263,8 +297,14 @@ class Archive:
         if action == "delete":
             return (["--delete", *bounds], {"delete_range": (start, stop)},
                     old[~in_range])
+        if action == "delete sensor":
+            return (["--delete", "--where", "sensor=b", *bounds],
+                    {"delete_range": (start, stop), "delete_where": {"sensor": "b"}},
+                    old[~(in_range & (old.sensor == "b"))])
+        if action == "compact":
+            return ["--compact"], {"compact": True}, old
         sites = draw.choice(["n", "s", "ns", "sw"]) if self.has_sites else "n"
-        new = self.make_rows(first, last, sites, "ab")
+        new = self.make_rows(first, last, sites, "a" if "sensor" in action else "ab")
         if action == "unique":
             new = pd.concat([new[new.time > old.time.max()], old.sample(
                 min(9, len(old)), random_state=draw.randrange(99))])
@@ -277,11 +317,15 @@ class Archive:
             key = ["sensor"] + ["site"] * draw.randrange(2)
             return ([path, "--key", ",".join(key)], {"key": key},
                     both.drop_duplicates(COLUMNS[:3], keep="last"))
-        if action == "replace":
+        if action != "replace range" and draw.random() < 0.6:
             in_range, bounds = old.time.between(new.time.min(), new.time.max()), []
-        kept = old[~(in_range & old.site.isin(new.site))]
-        return ([path, "--replace", *bounds],
-                {"replace_range": (start, stop) if bounds else True},
+        # Without the key, the other sensor must stay all the same.
+        is_keyed = action == "replace sensor" or (
+            action != "unnamed sensor" and draw.random() < 0.5)
+        kept = old[~(in_range & old.site.isin(new.site) & old.sensor.isin(new.sensor))]
+        return ([path, "--replace", *bounds, *["--key", "sensor"] * is_keyed],
+                {"replace_range": (start, stop) if bounds else True,
+                 "key": "sensor" if is_keyed else None},
                 pd.concat([kept, new]))
 
     def command(self, *words, **fault):
@@ -295,28 +339,30 @@ class Archive:
                               capture_output=True, text=True, check=False)
 
     def read(self):
-        """The rows, on which all readers agree, and whether a merge is unfinished."""
-        def cat(*words):
-            return subprocess.run([sys.argv[2], "cat", "-q", "d", *words],
-                                  capture_output=True, text=True, check=False)
+        """The rows on which all readers agree; None while a merge is unfinished."""
+        first, *others = read_each()
+        assert all(rows == first for rows in others)
+        return first
 
-        is_unfinished = "interrupted" in (done := cat()).stderr
-        assert done.returncode == (4 if is_unfinished else 0), done
-        done = cat("--partial") if is_unfinished else done
-        printed = pd.read_csv(io.StringIO(done.stdout), parse_dates=["time"])
-        query = f"FROM read_qres('d', partial = {is_unfinished})"
-        with warnings.catch_warnings(action="ignore"):
-            with qres.open("d", partial=is_unfinished) as table:
-                rows = as_list(table.to_pandas())
-            assert as_list(printed) == as_list(self.duckdb.sql(query).df()) == rows
-        return rows, is_unfinished
+    def change_beside_readers(self, words, options, expected):
+        """Merges in Python, and returns the exit code that the command would give."""
+        versions = None, as_list(self.rows), as_list(expected)
+        with ThreadPoolExecutor(1) as pool:
+            merging = pool.submit(
+                qres.merge, "d", *words[:not words[0].startswith("-")], **options)
+            while not merging.done():
+                assert all(rows in versions for rows in read_each())
+        if isinstance(merging.exception(), (qres.UsageError, qres.DataError)):
+            return 2
+        merging.result()
+        return 0
 
     def change(self, action):
         """Returns what became of it."""
         draw, old_tree, old_tables = self.draw, tree(), tables()
         is_undo = action == "undo"
         words, options, expected = (
-            (["--undo"], {"undo": True}, self.before[0]) if is_undo else
+            (["--undo"], {"undo": True}, self.history[-1][0]) if is_undo else
             self.plan(action))
         assert self.command(*words, "--dry-run").returncode in (0, 2, 4)
         assert tree() == old_tree
@@ -324,37 +370,39 @@ class Archive:
         fault = draw.choice([None, {}, {"crash": call}, {"crash": call},
                              {"fail": call, "count": draw.choice([1, 99]),
                               "error": errno.ENOSPC}])
-        if fault is None:
-            try:
-                qres.merge("d", *words[:not words[0].startswith("-")], **options)
-                status = 0
-            except qres.QresError:
-                status = 2
-        else:
-            status = self.command(*words, **fault).returncode
-        rows, is_unfinished = self.read()
+        # These readers open the table before the change, and read it afterwards.
+        opened = qres.open("d"), qres.read_dask("d")
+        status = (self.change_beside_readers(words, options, expected) if fault is None
+                  else self.command(*words, **fault).returncode)
+        if status == 0 and not is_undo:
+            assert as_list(opened[0].to_pandas()) == as_list(self.rows) == as_list(
+                opened[1].compute(scheduler="synchronous"))
+        opened[0].close()
+        rows = self.read()
         outcome = {0: "done", -9: "killed", 3: "failed"}.get(status, "refused")
         if outcome == "refused":  # it may remove the lock file of a killed merge
-            assert self.layout in ("sensors", "exports"), "no files overlap"
+            assert not is_undo and action not in ("compact", "delete", "delete sensor")
+            assert action == "unnamed sensor" or self.layout == "exports" or (
+                self.layout in ("sensors", "directories") and not options.get("key"))
             assert tables() == old_tables
             # A fault may hit its clean-up, which the next merge then completes.
             assert fault or tree().items() <= old_tree.items()
-        elif outcome == "failed" and not is_unfinished:
+        elif outcome == "failed" and rows is not None:
             assert tables() == old_tables
         if fault:
-            assert is_unfinished or rows in (as_list(self.rows), as_list(expected))
+            assert rows in (None, as_list(self.rows), as_list(expected))
             self.command("--delete", "--to", "2000-01-01")
-            rows, is_unfinished = self.read()
-        assert not is_unfinished and not list(Path("d").glob(".qres-undo/[jw]*[^~]"))
+            rows = self.read()
+        assert not list(Path("d").glob(".qres-undo/[jlw]*[!~]"))
         if outcome != "done" and tables() == old_tables:
             assert rows == as_list(self.rows)
             return outcome
         assert rows == as_list(expected)
         if is_undo:
-            assert tables() == self.before[1]
-            self.before = None
+            assert tables() == self.history.pop()[1]
         elif tables() != old_tables:
-            self.before = self.rows, old_tables
+            self.history.append((self.rows, old_tables))
+        assert len(qres.history("d")) == len(self.history)
         self.rows = expected
         return outcome
 
@@ -369,9 +417,9 @@ def test_directories_equal_the_model_after_kills_full_disks_and_undo(directory):
     for seed in SEEDS[:len(SEEDS) // 6]:
         draw = random.Random(seed)
         archive = Archive(draw, library)
-        for _ in range(4):
-            action = draw.choice([*ACTIONS, "unique", *["undo"] * 3 * bool(
-                archive.before)])
+        for step in range(6):
+            undoes = archive.history and draw.random() < 0.15 * step
+            action = "undo" if undoes else draw.choice(DIRECTORY_ACTIONS)
             try:
                 outcomes[archive.change(action)] += 1
             except Exception:

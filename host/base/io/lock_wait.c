@@ -80,16 +80,6 @@ int lock_wait_open(const char *path, unsigned flags, enum platform_lock kind,
     return -1;
 }
 
-int lock_wait_directory(const char *path) {
-    uint64_t start_us = platform_monotonic_us();
-    int fd;
-
-    do {
-        fd = platform_lock_directory(path, PLATFORM_LOCK_TRY);
-    } while (fd < 0 && await_attempt(start_us));
-    return fd;
-}
-
 int lock_wait_fault(struct fault *fault, const char *subject) {
     if (errno == ECANCELED) {
         return fault_set(fault, QRES_E_CANCEL, "cancelled by the caller");

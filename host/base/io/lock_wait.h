@@ -20,8 +20,6 @@ int lock_wait(int fd, enum platform_lock kind);
  */
 int lock_wait_open(const char *path, unsigned flags, enum platform_lock kind,
                    bool waits, int *fd);
-/* Retries platform_lock_directory, and returns its descriptor. */
-int lock_wait_directory(const char *path);
 
 /*
  * Call after a failed wait. Returns QRES_E_IO at the limit and QRES_E_CANCEL,

@@ -74,15 +74,14 @@ static int list_parents(const char *path, size_t skipped,
 static bool await_change(const char *root) {
     const char *path = STATE_PATH("%s" JOURNAL_LOCK, root);
     int fd = platform_open(path, PLATFORM_READ);
-    bool has_ended;
+    bool has_ended = false;
 
-    if (fd < 0) {
-        return !platform_exists(STATE_PATH("%s" JOURNAL_NAME, root));
+    if (fd >= 0) {
+        (void)lock_wait(fd, PLATFORM_LOCK_TRY_SHARED);
+        has_ended = !folder_has_file(fd, path);
+        (void)platform_close(fd);
     }
-    (void)lock_wait(fd, PLATFORM_LOCK_TRY_SHARED);
-    has_ended = !folder_has_file(fd, path);
-    (void)platform_close(fd);
-    return has_ended;
+    return has_ended || !platform_exists(STATE_PATH("%s" JOURNAL_NAME, root));
 }
 
 static int check_journals(struct qres_dataset *dataset, struct fault *fault) {

@@ -18,6 +18,7 @@ struct merge_input {
     struct platform_status status; /* zeroed if it has only a write-ahead log */
     bool is_stored;                /* a .qres file */
     bool is_target;
+    bool is_listed; /* by a directory or a pattern */
     bool was_opened;
     bool is_muted; /* its notices have been reported */
     const char *

@@ -83,6 +83,7 @@ static int add_merge_input(struct merge_job *merge, const char *path,
     RETURN_IF_ERROR(path != NULL ? examine_merge_input(merge, path, input)
                                  : QRES_E_MEMORY);
     input->is_target = are_same_files(path, merge->target);
+    input->is_listed = is_listed;
     earlier = find_earlier_input(merge, input);
     if (earlier != NULL) {
         return is_listed
@@ -439,17 +440,6 @@ uint64_t merge_identify_inputs(const struct merge_job *merge) {
                    : dataset_identify(merge->inputs[i].path);
     }
     return sum;
-}
-
-bool merge_spans_directories(const struct merge_job *merge) {
-    const char *last = merge->inputs[merge->input_count - 1].path;
-    bool spans = false;
-
-    for (size_t i = 0; i < merge->input_count; i++) {
-        spans |= !merge->inputs[i].is_target &&
-                 !merge_are_siblings(merge->inputs[i].path, last);
-    }
-    return spans && merge->has_listing && merge->keys.count == 0;
 }
 
 /* ---- neighbours --------------------------------------------------------- */

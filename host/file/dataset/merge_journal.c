@@ -80,8 +80,12 @@ static int exchange_locked(const char *path, int lock,
     is_done = status.size != 0
                   ? platform_rename(from, path) == 0
                   : platform_unlink(path) == 0 && platform_unlink(from) == 0;
-    return is_done ? folder_keep(path, fault)
-                   : fault_system(fault, "cannot replace a file");
+    if (!is_done) {
+        return fault_system(fault, "cannot replace a file");
+    }
+    RETURN_IF_ERROR(folder_keep(path, fault));
+    /* A version that was restored must not return after a power cut. */
+    return strstr(from, "~/") != NULL ? folder_keep(from, fault) : QRES_OK;
 }
 
 int journal_exchange(const char *path, struct dataset_stamp expected,
@@ -166,6 +170,9 @@ static void tidy_entry(const struct journal *journal, size_t index,
     if (!is_forward && journal->kind == JOURNAL_KEEP) {
         (void)platform_unlink(paths.backup);
     }
+    if (is_forward) { /* a kill may leave the empty source of a removal */
+        (void)platform_unlink(paths.source);
+    }
     version_tidy(paths.file);
     if (!platform_exists(paths.file)) {
         remove_empty_parents(paths.file, strlen(journal->root));
@@ -217,39 +224,36 @@ static void remove_work(const char *root) {
 /* ---- the journal -------------------------------------------------------- */
 
 /*
- * The lock of a directory would not reach other clients of a network share.
- * The file is removed with the lock, so a writer that waited tries again.
+ * The lock of a directory would not reach other clients of a network share. Its
+ * holder removes the file, and perhaps its directory, so a waiter starts again.
  */
 static int lock_root(struct journal *journal, const char *root,
                      struct fault *fault) {
     const char *path = STATE_PATH("%s" JOURNAL_LOCK, root);
+    int result;
+    int fd;
 
     journal->lock = -1;
     journal->root = strdup(root);
     RETURN_IF_ERROR(journal->root != NULL ? QRES_OK : QRES_E_MEMORY);
-    while (journal->lock < 0) {
-        int fd;
-
+    do {
         RETURN_IF_ERROR(version_make_parents(path, fault));
-        fd = platform_open(path, PLATFORM_READ_WRITE | PLATFORM_CREATE);
-        if (fd < 0 && errno == EACCES) { /* it may be another user's */
-            fd = platform_open(path, PLATFORM_READ);
-            errno = EACCES;
-        }
-        if (fd < 0) {
-            RETURN_IF_ERROR(
-                errno == ENOENT && platform_exists(root)
-                    ? QRES_OK
-                    : fault_system(fault, "cannot create " JOURNAL_LOCK));
-        } else if ((lock_wait(fd, PLATFORM_LOCK_TRY) == 0 ||
-                    lock_wait_fault(fault, root) == QRES_OK) &&
-                   folder_has_file(fd, path)) {
-            journal->lock = fd;
-        } else {
-            (void)platform_close(fd);
-            RETURN_IF_ERROR(fault->result);
-        }
+        result = lock_wait_open(path, PLATFORM_READ_WRITE | PLATFORM_CREATE,
+                                PLATFORM_LOCK_TRY, true, &fd);
+    } while (fd < 0 && errno == ENOENT);
+    if (fd < 0 && errno == EACCES &&
+        platform_exists(path)) { /* another user's */
+        result =
+            lock_wait_open(path, PLATFORM_READ, PLATFORM_LOCK_TRY, true, &fd);
     }
+    if (fd < 0) {
+        return fault_system(fault, "cannot create " JOURNAL_LOCK);
+    }
+    if (result != 0 && lock_wait_fault(fault, root) != QRES_OK) {
+        (void)platform_close(fd);
+        return fault->result;
+    }
+    journal->lock = fd;
     return QRES_OK;
 }
 

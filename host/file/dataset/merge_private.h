@@ -143,8 +143,6 @@ int merge_check_neighbours(struct merge_job *merge);
 bool merge_are_in_one_table(const char *a, const char *b);
 /* The options of the request, for a step that reports to this merge. */
 struct qres_options merge_relay_options(struct merge_job *merge);
-/* Whether the inputs were listed in directories that no key tells apart. */
-bool merge_spans_directories(const struct merge_job *merge);
 /* The sum of dataset_identify over the inputs that are not the target. */
 uint64_t merge_identify_inputs(const struct merge_job *merge);
 /* Sets `root` and `listed` if the request deletes from each of several files. */

@@ -152,6 +152,24 @@ static int add_duplicate(struct row_selector *selector, int64_t number) {
                          (const uint8_t *)"", &selector->merge->fault);
 }
 
+/* Equal rows of north/ and south/ may be two readings. */
+static int check_origins(struct merge_job *merge, uint32_t first,
+                         uint32_t later) {
+    const struct merge_input *a = &merge->inputs[first - 1];
+    const struct merge_input *b = &merge->inputs[later - 1];
+
+    if (!a->is_listed || !b->is_listed || merge->request.plan.replaces != 0 ||
+        merge_are_siblings(a->path, b->path)) {
+        return QRES_OK;
+    }
+    merge->blamed = b->path;
+    return fault_set(
+        &merge->fault, QRES_E_ARG,
+        "repeats rows of another directory, which may hold another "
+        "sensor; run --unique in place first, or remove them with "
+        "--force");
+}
+
 /* `seen` has the distinct rows with the same time and checksum. */
 static int note_if_duplicate(struct row_selector *selector,
                              struct name_table *seen,
@@ -170,6 +188,8 @@ static int note_if_duplicate(struct row_selector *selector,
         selector->inputs_agree |= !is_new;
     }
     if (!is_new) {
+        RETURN_IF_ERROR(
+            check_origins(selector->merge, selector->kept.origin, row->origin));
         return add_duplicate(selector, (int64_t)row->arrival);
     }
     selector->kept = *row;
@@ -669,14 +689,13 @@ int merge_select_rows(struct merge_job *merge,
         run_selection(&selector, share->members != NULL ? &filtered : source);
     merge->has_other_rows |= selector.balance != 0;
     merge->is_unchanged = needs_no_result(merge);
-    if (result == QRES_OK &&
-        (share->is_probe || merge_spans_directories(merge)) &&
-        selector.inputs_agree && selector.inputs_differ) {
+    if (result == QRES_OK && share->is_probe && selector.inputs_agree &&
+        selector.inputs_differ) {
         merge->blamed = merge->target;
         result = fault_set(&merge->fault, QRES_E_ARG,
                            "other files repeat some of its rows but differ at "
                            "other timestamps, as those of other sensors do; "
-                           "merge each file or directory by itself");
+                           "merge each file by itself, or all into one");
     }
     row_queue_free(&selector.candidates);
     row_queue_free(&selector.duplicates);

@@ -368,8 +368,8 @@ static int refuse_orphan(struct merge_job *merge, struct series_instant row,
 
     return fault_set(
         &merge->fault, QRES_E_ARG,
-        "no new row replaces that of %s; keep it with --update, or remove it "
-        "with --from %s --to %s",
+        "no new row replaces that of %s; keep such rows with --update, or "
+        "remove them with --from %s --to %s",
         write_instant(row.time_ns, has_zone, texts[0]),
         write_instant(period->first_ns, has_zone, texts[1]),
         write_instant(qres_add64_sat(period->last_ns, 1), has_zone, texts[2]));
