@@ -15,20 +15,32 @@
 #include "files_row_time.h"
 #include "joining.h"
 #include "merge_command.h"
+#include "new_rows.h"
 #include "progress_bar.h"
+#include "row_queue.h"
 #include "say_counts.h"
 #include "visible.h"
 
 /* What the attempts of one append share. */
 struct append_attempts {
     struct typed_retry retry;
-    uint64_t dropped_size; /* a rewritten copy no longer has these bytes */
+    uint64_t dropped_size;   /* a rewritten copy no longer has these bytes */
+    uint64_t unfinished_row; /* the input completes this last stored row */
+    struct input original;   /* the operand, or the copy of a pipe */
+    struct output piped;     /* that copy */
 };
 
 struct appending {
     const struct options *options;
+    const char *path; /* of the file, or of its copy */
     struct input file;
+    struct qres_file *target; /* the same, if it is a table; or NULL */
+    struct new_rows rows;
+    struct append_repeats repeats;
+    struct output fresh; /* the text without these */
+    struct input text;   /* one of these texts */
     struct input in;
+    struct output staged; /* the new chunks, until they have been checked */
     struct output out;
     struct append_job job;
     const struct qres_prior *prior; /* --prior */
@@ -60,9 +72,97 @@ static int open_file(struct appending *task, const char *path,
                         "truncated file; restore it from a backup, or append "
                         "to its intact rows with --force");
     }
-    return result == QRES_OK
-               ? output_append(&task->out, path, task->job.index.end, fault)
-               : result;
+    return result;
+}
+
+/* ---- the new rows ------------------------------------------------------- */
+
+static int read_borrowed(void *context, uint64_t offset, void *out, size_t size,
+                         size_t *got, struct fault *fault) {
+    return input_read_at(context, offset, out, size, got, fault);
+}
+
+/* Closing the result leaves `in` open. */
+static struct input borrow_input(struct input *in, const char *name) {
+    return (struct input){.name = name,
+                          .source = read_borrowed,
+                          .context = in,
+                          .fd = -1,
+                          .can_seek = true,
+                          .size = in->size};
+}
+
+/* Rows are checked before they are written, so a pipe is read to its end. */
+static int open_original(struct appending *task, const char *path,
+                         struct fault *fault) {
+    const struct options *options = task->options;
+    struct append_attempts *attempts = task->attempts;
+    enum source_kind kind = task->job.tail.source.kind;
+    struct input pipe;
+    int result;
+
+    if (attempts->original.name != NULL) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(options->type != 0 || kind == SOURCE_RAW
+                        ? input_open(&attempts->original, path, fault)
+                        : input_open_rows(&attempts->original, path, fault));
+    if (attempts->original.can_seek ||
+        (options->force && !options->join && !options->add_columns) ||
+        (kind != SOURCE_CSV && kind != SOURCE_TYPED)) {
+        return QRES_OK;
+    }
+    pipe = attempts->original;
+    attempts->original = (struct input){.fd = -1};
+    result = output_keep(&attempts->piped, &pipe, &attempts->original, fault);
+    input_close(&pipe);
+    return result;
+}
+
+/* A table whose own dates are beyond doubt does not need --time-format. */
+static void open_target(struct appending *task) {
+    const struct options *options = task->options;
+    struct qres_options reading = {.prior = options->prior, .partial = 1};
+    struct fault fault = {0};
+
+    for (unsigned i = 0; i < 2; i++) {
+        qres_file_close(task->target);
+        fault = (struct fault){0};
+        reading.time = options->time;
+        task->target = files_open(task->path, &reading, &fault);
+        if (fault.result != QRES_OK ||
+            files_know(task->target, &fault) != QRES_OK ||
+            options->time_format == NULL ||
+            (task->target->printer.times.key.count != 0 &&
+             !time_columns_are_ambiguous(&task->target->printer.times))) {
+            break;
+        }
+        reading.time_format = options->time_format;
+    }
+    if (fault.result != QRES_OK) {
+        qres_file_close(task->target);
+        task->target = NULL;
+    }
+}
+
+static int convert_rows(struct appending *task, bool reads_all,
+                        struct fault *fault) {
+    const struct options *options = task->options;
+    const struct input *in = &task->attempts->original;
+    const struct qres_options reading = {.time_format = options->time_format,
+                                         .hints = &options->hints};
+
+    /* JSON takes only JSON, and a typed table converts batches itself. */
+    if (task->target == NULL || !in->can_seek || options->type != 0 ||
+        source_is_json(&task->job.tail.source) ||
+        merge_survey(options->operands[1]).is_stored ||
+        task->attempts->retry.text.size != 0) {
+        return QRES_OK;
+    }
+    task->rows = (struct new_rows){.target = task->target,
+                                   .may_lack_time = options->force,
+                                   .needs_layout = !options->join};
+    return new_rows_read(&task->rows, in, &reading, reads_all, fault);
 }
 
 /* A typed table takes imported batches directly; a text table needs a join. */
@@ -77,7 +177,16 @@ static int open_new_rows(struct appending *task, const char *path,
                          struct fault *fault) {
     const struct options *options = task->options;
     const struct qres_buffer *kept = &task->attempts->retry.text;
+    struct input *original = &task->attempts->original;
+    const struct qres_head_choice *head =
+        task->rows.is_converted ? &task->rows.head : NULL;
 
+    task->job.retry = kept->size == 0 ? &task->attempts->retry : NULL;
+    if (task->repeats.rows.count != 0) { /* it has the earlier head */
+        RETURN_IF_ERROR(output_reread(&task->fresh, &task->text, fault));
+        task->in = borrow_input(&task->text, path);
+        return QRES_OK;
+    }
     if (kept->size != 0) {
         input_memory(&task->in, kept->data, kept->size);
         task->in.name = path;
@@ -86,29 +195,39 @@ static int open_new_rows(struct appending *task, const char *path,
         }
         return QRES_OK;
     }
-    task->job.retry = &task->attempts->retry;
-    if (joins_new_rows(task, path)) {
-        return joining_follow(&task->joined, options, &task->job, &task->in,
-                              fault);
+    if (head != NULL) {
+        RETURN_IF_ERROR(output_reread(&task->rows.text, &task->text, fault));
+        task->in = borrow_input(&task->text, path);
+    } else if (original->can_seek) {
+        task->in = borrow_input(original, original->name);
+    } else {
+        task->in = *original;
+        *original = (struct input){.fd = -1};
     }
-    RETURN_IF_ERROR(options->type != 0 ||
-                            task->job.tail.source.kind == SOURCE_RAW
-                        ? input_open(&task->in, path, fault)
-                        : input_open_rows(&task->in, path, fault));
+    if (joins_new_rows(task, path)) {
+        return joining_follow(&task->joined, options, &task->job, head,
+                              &task->in, fault);
+    }
+    if (head != NULL) {
+        task->job.head.choice = *head;
+        return QRES_OK;
+    }
     return text_encoding_choose(&task->job.input.text, options->encoding,
                                 fault);
 }
 
+/* Rows that are still to be checked go to task->staged. */
 static int add_rows(struct appending *task, const char *path,
                     struct pack_counts *counts, struct fault *fault) {
     const struct options *options = task->options;
     struct dialect_scope scope = {.path = task->job.tail.file->name};
     struct pack_job next = {.dialect = {dialect_survey, &scope}};
+    bool is_staged = task->target != NULL && !options->force;
     int result = open_new_rows(task, path, fault);
 
     task->job.by_name = options->join || task->joined != NULL;
     next.in = &task->in;
-    next.out = &task->out;
+    next.out = is_staged ? &task->staged : &task->out;
     next.progress = progress_bar_hook(&task->progress);
     next.level = options->has_level ? (uint8_t)options->level : task->job.level;
     next.no_cross = options->no_cross;
@@ -116,6 +235,14 @@ static int add_rows(struct appending *task, const char *path,
     next.checks_numbers = true;
     next.time = (struct time_choice){.columns = options->time,
                                      .format = options->time_format};
+    if (task->rows.is_converted && task->target->time.format == NULL) {
+        next.time.format = NULL; /* it has described only the input */
+    }
+    if (result == QRES_OK) {
+        result = is_staged ? row_queue_scratch(&task->staged, fault)
+                           : output_append(&task->out, task->path,
+                                           task->job.index.end, fault);
+    }
     if (result == QRES_OK) {
         progress_bar_begin(&task->progress, path, task->in.size,
                            !options->quiet);
@@ -126,11 +253,125 @@ static int add_rows(struct appending *task, const char *path,
     return result;
 }
 
+/* Forgets the chunks, so that other text can take their place. */
+static int restart_job(struct appending *task, struct qres_head_choice head,
+                       struct fault *fault) {
+    output_close(&task->staged);
+    task->staged = (struct output){.fd = -1};
+    append_job_close(&task->job);
+    task->job = (struct append_job){.head.choice = head};
+    input_seek(&task->file, 0);
+    return append_job_open(&task->job, &task->file, task->prior, fault);
+}
+
+static int stage_and_check(struct appending *task, struct pack_counts *counts,
+                           struct fault *fault) {
+    struct input chunks;
+    struct staged_growth growth = {&task->file, task->job.index.end, &chunks,
+                                   task->job.index.rows};
+
+    RETURN_IF_ERROR(
+        fault_code(fault, add_rows(task, task->blamed, counts, fault)));
+    if (task->staged.name == NULL) {
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(output_reread(&task->staged, &chunks, fault));
+    return dataset_check_staged(&growth, task->options->prior, &task->repeats,
+                                fault);
+}
+
+/* Returns QRES_E_STATE if the last stored line must be removed first. */
+static int skip_repeats(struct appending *task, struct pack_counts *counts,
+                        struct fault *fault) {
+    struct qres_text_hints hints = {.encoding = task->options->encoding};
+    struct qres_file *text;
+    int result;
+
+    if (task->rows.is_converted || task->joined != NULL) {
+        hints.encoding = NULL;
+    }
+    if (task->job.tail.source.kind == SOURCE_CSV &&
+        task->job.tail.source.rewrite == NULL) {
+        hints.header = "none";
+        hints.skip = task->job.head.follow.lines;
+    }
+    text = new_rows_open(&task->in, &(struct qres_options){.hints = &hints},
+                         fault);
+    result = fault->result == QRES_OK ? files_know(text, fault) : fault->result;
+    if (result == QRES_OK) {
+        result = merge_omit_repeats(task->target, text, &task->repeats,
+                                    &task->fresh, fault);
+    }
+    qres_file_close(text);
+    if (result > 0 && task->merging == NULL) {
+        task->attempts->unfinished_row = task->job.index.rows;
+        return QRES_E_STATE;
+    }
+    RETURN_IF_ERROR(result < 0 ? result : QRES_OK);
+    RETURN_IF_ERROR(restart_job(task, task->job.head.choice, fault));
+    return add_rows(task, task->blamed, counts, fault);
+}
+
+static int write_staged(struct appending *task, struct fault *fault) {
+    uint8_t piece[16384];
+    struct input chunks;
+    size_t got = 0;
+
+    RETURN_IF_ERROR(output_reread(&task->staged, &chunks, fault));
+    RETURN_IF_ERROR(
+        output_append(&task->out, task->path, task->job.index.end, fault));
+    do {
+        RETURN_IF_ERROR(input_read(&chunks, piece, sizeof piece, &got, fault));
+        RETURN_IF_ERROR(output_write(&task->out, piece, got, fault));
+    } while (got != 0);
+    return QRES_OK;
+}
+
+static int write_new_rows(struct appending *task, struct pack_counts *counts,
+                          struct fault *fault) {
+    const struct qres_head_choice head = task->job.head.choice;
+    enum source_kind kind = task->job.tail.source.kind;
+
+    RETURN_IF_ERROR(open_original(task, task->blamed, fault));
+    if (kind == SOURCE_CSV || kind == SOURCE_TYPED) {
+        open_target(task);
+    }
+    RETURN_IF_ERROR(convert_rows(task, task->options->force, fault));
+    /* Later rows may differ from the target although the first ones do not. */
+    if (stage_and_check(task, counts, fault) == QRES_E_DATA &&
+        task->rows.target != NULL && task->rows.input == NULL) {
+        struct fault refusal = *fault;
+
+        *fault = (struct fault){0};
+        RETURN_IF_ERROR(convert_rows(task, true, fault));
+        *fault = task->rows.is_converted ? *fault : refusal;
+        RETURN_IF_ERROR(fault->result);
+        joined_close(task->joined);
+        task->joined = NULL;
+        RETURN_IF_ERROR(restart_job(task, head, fault));
+        (void)stage_and_check(task, counts, fault);
+    }
+    RETURN_IF_ERROR(fault->result);
+    if (task->repeats.rows.count != 0) {
+        RETURN_IF_ERROR(skip_repeats(task, counts, fault));
+    }
+    return task->staged.name != NULL ? write_staged(task, fault) : QRES_OK;
+}
+
+/* ---- the report --------------------------------------------------------- */
+
 static void report(const struct appending *task,
                    const struct pack_counts *counts) {
     struct json json = {0};
+    size_t repeated = task->repeats.rows.count;
     char head[TABLE_HEAD_TEXT_SIZE];
+    char skipped[64] = "";
 
+    if (repeated != 0) {
+        (void)snprintf(skipped, sizeof skipped,
+                       "; skipped %zu row%s already stored", repeated,
+                       repeated == 1 ? "" : "s");
+    }
     table_head_describe(&task->job.head, task->in.name, head);
     if (task->options->json) {
         json_open(&json, NULL, '{');
@@ -142,7 +383,7 @@ static void report(const struct appending *task,
         json_count(&json, "bytes", task->out.size);
         json_count(&json, "mended", counts->mended);
         json_count(&json, "left_out_lines", task->job.head.follow.lines);
-        json_count(&json, "repeated_rows", counts->repeated);
+        json_count(&json, "repeated_rows", repeated);
         json_close(&json, '}');
         /* An exit code that is an error would have the rows appended again. */
         if (say_report_is_lost()) {
@@ -154,9 +395,9 @@ static void report(const struct appending *task,
         visible_print(
             stderr,
             "%s: appended %" PRIu64 " row%s (%" PRIu64 " in total), %" PRIu64
-            " bytes%s\n",
+            " bytes%s%s\n",
             task->file.name, counts->rows, counts->rows == 1 ? "" : "s",
-            task->job.index.rows + counts->rows, task->out.size, head);
+            task->job.index.rows + counts->rows, task->out.size, skipped, head);
     }
 }
 
@@ -185,17 +426,6 @@ static void warn_of_offsets(const struct appending *task, const char *path) {
     }
 }
 
-/* After a refusal, output_revert removes the new rows. */
-static int check_rows(struct appending *task, struct fault *fault) {
-    const struct qres_options reading = {.prior = task->options->prior};
-
-    RETURN_IF_ERROR(output_reread(&task->out, &(struct input){0}, fault));
-    return task->options->force
-               ? QRES_OK
-               : dataset_check_append(task->out.name, &reading,
-                                      task->job.index.rows, fault);
-}
-
 static int append_and_report(struct appending *task, struct fault *fault) {
     const struct options *options = task->options;
     const char *path = options->operands[0];
@@ -205,8 +435,8 @@ static int append_and_report(struct appending *task, struct fault *fault) {
 
     RETURN_IF_ERROR(table_head_choose(&task->job.head, options->header,
                                       options->skip, fault));
-    RETURN_IF_ERROR(
-        open_file(task, merge != NULL ? merge_copy_path(merge) : path, fault));
+    task->path = merge != NULL ? merge_copy_path(merge) : path;
+    RETURN_IF_ERROR(open_file(task, task->path, fault));
     task->file.name = path;
     task->attempts->dropped_size += task->file.size - task->job.index.end;
     if (!task->job.index.is_complete && !options->quiet) {
@@ -215,8 +445,7 @@ static int append_and_report(struct appending *task, struct fault *fault) {
             path, task->job.index.rows);
     }
     task->blamed = options->operands[1];
-    RETURN_IF_ERROR(add_rows(task, task->blamed, &counts, fault));
-    RETURN_IF_ERROR(check_rows(task, fault));
+    RETURN_IF_ERROR(write_new_rows(task, &counts, fault));
     RETURN_IF_ERROR(output_commit(&task->out, fault));
     if (merge != NULL && merge_commit(merge, NULL) != QRES_OK) {
         return QRES_OK; /* task->merging has the exit code */
@@ -229,6 +458,9 @@ static int append_and_report(struct appending *task, struct fault *fault) {
             count == 1 ? "" : "s");
     }
     report(task, &counts);
+    if (!options->quiet && task->attempts->unfinished_row != 0) {
+        say("%s: rewrote the file to complete its unfinished last line", path);
+    }
     if (!options->quiet) {
         tell_new_types(task, path);
         warn_of_offsets(task, path);
@@ -249,6 +481,8 @@ static const char *try_append(const struct options *options,
     struct appending task = {.options = options,
                              .file = {.fd = -1},
                              .in = {.fd = -1},
+                             .fresh = {.fd = -1},
+                             .staged = {.fd = -1},
                              .out = {.fd = -1},
                              .prior = prior,
                              .merging = merging,
@@ -260,7 +494,12 @@ static const char *try_append(const struct options *options,
         output_revert(&task.out, fault);
     }
     output_close(&task.out);
+    output_close(&task.staged);
+    output_close(&task.fresh);
     input_close(&task.in);
+    dataset_free_repeats(&task.repeats);
+    new_rows_close(&task.rows);
+    qres_file_close(task.target);
     joined_close(task.joined);
     append_job_close(&task.job);
     input_close(&task.file);
@@ -272,7 +511,8 @@ static const char *try_append(const struct options *options,
 
 static enum exit_code append_with_retries(const struct options *options) {
     struct merging merging = {0};
-    struct append_attempts attempts = {0};
+    struct append_attempts attempts = {.original = {.fd = -1},
+                                       .piped = {.fd = -1}};
     struct typed_retry *retry = &attempts.retry;
     struct prior_file prior;
     struct fault fault = {0};
@@ -293,6 +533,12 @@ static enum exit_code append_with_retries(const struct options *options) {
         fault = (struct fault){0};
         blamed = try_append(options, &prior.prior, &merging, &attempts, &fault);
     }
+    if (fault.result == QRES_E_STATE && attempts.unfinished_row != 0 &&
+        merging_shorten(&merging, options, attempts.unfinished_row) ==
+            EXIT_CODE_DONE) {
+        fault = (struct fault){0};
+        blamed = try_append(options, &prior.prior, &merging, &attempts, &fault);
+    }
     if (retry->text.size != 0) {
         size_t operand_count = merging.merge != NULL ? 2 : 1;
 
@@ -307,6 +553,10 @@ static enum exit_code append_with_retries(const struct options *options) {
     merge_close(merging.merge);
     batch_schema_free(&retry->columns);
     qres_buffer_free(&retry->text);
+    if (attempts.piped.name == NULL) {
+        input_close(&attempts.original);
+    }
+    output_close(&attempts.piped);
     return merging.code != EXIT_CODE_DONE || fault.result == QRES_OK
                ? merging.code
                : fault_say(&fault, blamed);

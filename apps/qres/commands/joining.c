@@ -7,8 +7,10 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "file_dataset.h"
+#include "new_rows.h"
 #include "say_counts.h"
 #include "say_inputs.h"
 #include "visible.h"
@@ -102,20 +104,80 @@ static enum exit_code check_options(const struct options *options) {
 
 /* ---- what became of them ------------------------------------------------ */
 
-static int add_joined(struct joined *joined, const char *path,
-                      const struct options *options, struct fault *fault) {
+static bool is_regular_file(const char *path) {
+    struct platform_status status;
+
+    return strcmp(path, "-") != 0 && platform_stat(path, &status) == 0 &&
+           status.kind == PLATFORM_REGULAR;
+}
+
+/* NULL for a pipe, and for a file that the join will report itself. */
+static struct qres_file *open_first(const char *path,
+                                    const struct options *options) {
+    const struct qres_options reading = {
+        .prior = options->prior,
+        .hints = merge_survey(path).is_stored ? NULL : &options->hints};
+    struct fault fault = {0};
+    struct qres_file *file =
+        is_regular_file(path) ? files_open(path, &reading, &fault) : NULL;
+
+    if (file != NULL && fault.result == QRES_OK &&
+        files_know(file, &fault) == QRES_OK &&
+        file->printer.source.kind == SOURCE_CSV) {
+        return file;
+    }
+    qres_file_close(file);
+    return NULL;
+}
+
+/* Writes rows->text if the file needs the formats of rows->target. */
+static int convert_joined(struct new_rows *rows, struct input *in,
+                          const char *path, const struct options *options,
+                          struct fault *fault) {
+    const struct qres_options reading = {
+        .prior = options->prior,
+        .time_format = options->time_format,
+        .hints = merge_survey(path).is_stored ? NULL : &options->hints};
+
+    if (rows->target == NULL || !is_regular_file(path) ||
+        input_open_rows(in, path, &(struct fault){0}) != QRES_OK) {
+        return QRES_OK;
+    }
+    return new_rows_read(rows, in, &reading, false, fault);
+}
+
+/* `first` is the first file that has rows; or NULL. */
+static int add_joined(struct joined *joined, const struct qres_file *first,
+                      const char *path, const struct options *options,
+                      struct fault *fault) {
     const struct qres_options reading = {
         .notice = options->quiet ? NULL : say_any_notice,
         .prior = options->prior};
+    struct new_rows rows = {.target = first, .may_lack_time = options->force};
+    struct input text = {.fd = -1};
+    struct input in = {.fd = -1};
 
-    return input_survey_needs_reader(merge_survey(path))
-               ? merge_join_stored(joined, path, &reading, fault)
-               : joined_add(joined, path, NULL, fault);
+    if (convert_joined(&rows, &in, path, options, fault) == QRES_OK &&
+        rows.is_converted) {
+        (void)output_reread(&rows.text, &text, fault);
+    }
+    if (fault->result != QRES_OK || rows.is_converted) {
+        (void)joined_add_text(joined, path, &text, &rows.head, fault);
+    } else if (input_survey_needs_reader(merge_survey(path))) {
+        (void)merge_join_stored(joined, path, &reading, fault);
+    } else {
+        (void)joined_add(joined, path, NULL, fault);
+    }
+    new_rows_close(&rows);
+    input_close(&in);
+    return fault->result;
 }
 
 static enum exit_code look_at_all(struct joined *joined,
                                   const struct options *options) {
     enum exit_code worst = EXIT_CODE_DONE;
+    struct qres_file *first = NULL;
+    bool has_rows = false;
 
     for (size_t i = 0; i < options->operand_count; i++) {
         const char *path = options->operands[i];
@@ -123,8 +185,9 @@ static enum exit_code look_at_all(struct joined *joined,
         struct fault told;
         enum exit_code code;
 
-        if (add_joined(joined, path, options, &fault) != QRES_OK) {
+        if (add_joined(joined, first, path, options, &fault) != QRES_OK) {
             if (fault.result == QRES_E_MEMORY) {
+                qres_file_close(first);
                 return fault_say(&fault, path); /* and nothing is written */
             }
             told = fault;
@@ -134,8 +197,13 @@ static enum exit_code look_at_all(struct joined *joined,
                             fault.reason);
             code = fault_say(&told, path);
             worst = code > worst ? code : worst;
+        } else if (!has_rows && joined->parts[i].table.rows != 0) {
+            has_rows = true;
+            first = i + 1 < options->operand_count ? open_first(path, options)
+                                                   : NULL;
         }
     }
+    qres_file_close(first);
     return worst;
 }
 
@@ -232,14 +300,15 @@ enum exit_code joining_open(struct joined **joined,
 }
 
 int joining_follow(struct joined **joined, const struct options *options,
-                   struct append_job *job, struct input *input,
-                   struct fault *fault) {
+                   struct append_job *job, const struct qres_head_choice *head,
+                   struct input *input, struct fault *fault) {
     const struct qres_options reading = {0};
     const char *path = options->operands[1];
     struct fault problem = {0};
     int result = make(joined, options, fault);
 
     if (result == QRES_OK) {
+        (*joined)->substitute = *input;
         (*joined)->followed = job->stored.converter.encoding;
         result = joined_follow(*joined, &job->tail.source, &job->head.last,
                                &job->head.choice, fault);
@@ -251,7 +320,9 @@ int joining_follow(struct joined **joined, const struct options *options,
                                    .hints = &options->hints},
             fault);
     }
-    if (result == QRES_OK) {
+    if (result == QRES_OK && head != NULL) {
+        result = joined_add_text(*joined, path, input, head, fault);
+    } else if (result == QRES_OK) {
         result = input_survey_path(path).imported != NULL
                      ? merge_join_stored(*joined, path, &reading, fault)
                      : joined_add(*joined, path, NULL, fault);

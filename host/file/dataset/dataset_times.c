@@ -172,14 +172,21 @@ bool dataset_spans_overlap(const struct time_span *a,
            qres_moment_utc(&b->first) <= qres_moment_utc(&a->last);
 }
 
+struct added_row {
+    uint64_t hash;
+    uint64_t position; /* among the well-formed new rows */
+    uint64_t taken;    /* in the first of equal ones: how many are stored */
+};
+
 /* A search for the new rows among the stored ones. */
 struct repeat_check {
     struct qres_rows *rows;
-    struct u64_array added; /* the hashes of the new rows */
-    uint64_t time;          /* the hash of the first repeated timestamp */
+    ARRAY(struct added_row) added;
+    uint64_t time; /* the hash of the first repeated timestamp */
     bool has_several_times;
+    bool has_equal_rows;   /* among the new ones */
     bool has_long_numbers; /* as text, with more digits than a double keeps */
-    struct u64_array repeated; /* the hashes of the stored rows among them */
+    struct append_repeats *found;
 };
 
 static uint64_t hash_decoded_row(struct repeat_check *check, uint64_t row,
@@ -205,110 +212,164 @@ static uint64_t hash_decoded_row(struct repeat_check *check, uint64_t row,
     return hash;
 }
 
-static bool contains_hash(const struct u64_array *sorted, uint64_t hash) {
-    return sorted->count != 0 && bsearch(&hash, sorted->items, sorted->count,
-                                         sizeof hash, compare_u64s) != NULL;
+static int compare_added_rows(const void *left, const void *right) {
+    const struct added_row *a = left;
+    const struct added_row *b = right;
+
+    return a->hash != b->hash ? compare_u64s(&a->hash, &b->hash)
+                              : compare_u64s(&a->position, &b->position);
+}
+
+/* The earliest new row with this hash that is not yet a repeat; or NULL. */
+static const struct added_row *take_added_row(struct repeat_check *check,
+                                              uint64_t hash) {
+    struct added_row *added = check->added.items;
+    size_t low = 0;
+    size_t next;
+
+    for (size_t high = check->added.count; low < high;) {
+        size_t middle = low + (high - low) / 2;
+
+        if (added[middle].hash < hash) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    next = low < check->added.count ? low + (size_t)added[low].taken : low;
+    if (next >= check->added.count || added[next].hash != hash) {
+        return NULL;
+    }
+    added[low].taken++;
+    return &added[next];
 }
 
 static int hash_row_range(struct repeat_check *check,
                           struct qres_row_group part, bool is_new) {
+    struct append_repeats *found = check->found;
     struct qres_rows *rows = check->rows;
 
     RETURN_IF_ERROR(files_rows_decode(rows, &part, &(struct fault){0}));
     RETURN_IF_ERROR(batch_columns_lend(&rows->columns, (size_t)rows->count));
     for (uint64_t row = 0; row < rows->count; row++) {
         uint64_t hash = hash_decoded_row(check, row, NULL);
+        const struct added_row *equal =
+            is_new ? NULL : take_added_row(check, hash);
 
+        found->repeats_last = equal != NULL;
         if (is_new) {
-            RETURN_IF_ERROR(ARRAY_PUSH(&check->added, hash));
-        } else if (contains_hash(&check->added, hash)) {
+            RETURN_IF_ERROR(
+                ARRAY_PUSH(&check->added,
+                           (struct added_row){hash, check->added.count, 0}));
+        } else if (equal != NULL) {
             uint64_t time =
                 hash_decoded_row(check, row, &rows->file->printer.times.key);
 
             check->has_several_times |=
-                check->repeated.count != 0 && time != check->time;
+                found->rows.count != 0 && time != check->time;
             check->time = time;
-            RETURN_IF_ERROR(ARRAY_PUSH(&check->repeated, hash));
+            RETURN_IF_ERROR(ARRAY_PUSH(&found->rows, equal->position));
         }
+    }
+    if (!is_new && found->rows.count != 0) {
+        found->other_lines += part.row_count - rows->count;
     }
     return QRES_OK;
 }
 
-/* Reads the new rows, and then the stored row groups within their span. */
-static int find_repeats(struct repeat_check *check,
-                        const struct group_times_array *groups,
-                        uint64_t first_row, const struct time_span *added) {
+/* Reads the new rows, or else the stored row groups within their span. */
+static int hash_groups(struct repeat_check *check,
+                       const struct group_times_array *groups,
+                       uint64_t first_row, const struct time_span *added) {
     const struct group_place *places =
         check->rows->file->printer.index.places.items;
 
-    for (size_t i = groups->count; i-- > 0 && !check->has_several_times;) {
+    for (size_t i = 0; i < groups->count; i++) {
         uint64_t start = places[i].first_row;
         uint64_t end = start + places[i].group.row_count;
-        uint64_t middle = start > first_row ? start : first_row;
+        const struct time_span *span = &groups->items[i].span;
 
-        if (middle < end) {
-            RETURN_IF_ERROR(hash_row_range(
-                check, (struct qres_row_group){0, middle, end - middle}, true));
-            end = middle;
+        if (added == NULL) {
+            start = start > first_row ? start : first_row;
+        } else if (span->known == 0 || dataset_spans_overlap(span, added)) {
+            end = end < first_row ? end : first_row;
+        } else {
+            continue;
         }
-        if (start <= first_row && end >= first_row) {
-            ARRAY_SORT(&check->added, compare_u64s);
-        }
-        if (start < end &&
-            dataset_spans_overlap(&groups->items[i].span, added)) {
+        if (start < end) {
             RETURN_IF_ERROR(hash_row_range(
-                check, (struct qres_row_group){0, start, end - start}, false));
+                check, (struct qres_row_group){0, start, end - start},
+                added == NULL));
         }
     }
     return QRES_OK;
 }
 
-/*
- * Equal rows at one timestamp may be readings if the new rows have only that
- * timestamp or have equal rows too, unless nothing else is new.
- */
-static bool repeats_cells(const struct qres_file *file, uint64_t first_row,
-                          const struct time_span *added, enum qres_as as,
-                          bool *has_long_numbers) {
+/* Rows that cannot be read repeat nothing. */
+static void match_cells(const struct qres_file *file, uint64_t first_row,
+                        const struct time_span *added, enum qres_as as,
+                        struct repeat_check *check) {
     const struct qres_selection all = {.as = as};
     struct group_times_array groups = {0};
-    struct repeat_check check = {0};
     struct fault ignored = {0};
-    bool may_be_equal =
-        qres_moment_utc(&added->first) == qres_moment_utc(&added->last);
-    size_t known = 0;
-    bool repeats = false;
 
     if (dataset_group_times(file, false, &groups, &ignored) == QRES_OK &&
-        files_rows_open(file, &all, false, &check.rows, &ignored) == QRES_OK &&
-        find_repeats(&check, &groups, first_row, added) == QRES_OK) {
-        ARRAY_SORT(&check.repeated, compare_u64s);
-        for (size_t i = 0; i < check.added.count; i++) {
-            const uint64_t *hash = &check.added.items[i];
-
-            known += contains_hash(&check.repeated, *hash);
-            may_be_equal |= i != 0 && hash[-1] == *hash;
-        }
-        repeats = check.has_several_times ||
-                  (known != 0 && (!may_be_equal || known == check.added.count));
+        files_rows_open(file, &all, false, &check->rows, &ignored) == QRES_OK &&
+        hash_groups(check, &groups, first_row, NULL) == QRES_OK) {
+        ARRAY_SORT(&check->added, compare_added_rows);
+        (void)hash_groups(check, &groups, first_row, added);
     }
-    qres_rows_close(check.rows);
+    for (size_t i = 1; i < check->added.count; i++) {
+        check->has_equal_rows |=
+            check->added.items[i - 1].hash == check->added.items[i].hash;
+    }
+    check->found->row_count = check->added.count;
+    ARRAY_SORT(&check->found->rows, compare_u64s);
+    qres_rows_close(check->rows);
     ARRAY_FREE(&groups);
-    ARRAY_FREE(&check.added);
-    ARRAY_FREE(&check.repeated);
-    *has_long_numbers = check.has_long_numbers;
-    return repeats;
+    ARRAY_FREE(&check->added);
 }
 
-/* Equal values are repeats, unless their texts have further digits. */
-static bool repeats_rows(const struct qres_file *file, uint64_t first_row,
-                         const struct time_span *added) {
-    bool is_long;
+void dataset_free_repeats(struct append_repeats *repeats) {
+    ARRAY_FREE(&repeats->rows);
+    *repeats = (struct append_repeats){0};
+}
 
-    return repeats_cells(file, first_row, added, QRES_AS_IS, &is_long) &&
-           (file->printer.source.kind != SOURCE_CSV ||
-            repeats_cells(file, first_row, added, QRES_AS_TEXT, &is_long) ||
-            !is_long);
+/*
+ * Equal values are repeats, unless their texts have further digits. At a single
+ * timestamp they may be readings, if the new rows have only that timestamp or
+ * have equal rows too.
+ */
+static int find_repeats(const struct qres_file *file, uint64_t first_row,
+                        const struct time_span *added,
+                        struct append_repeats *found, struct fault *fault) {
+    struct append_repeats texts = {0};
+    struct repeat_check check = {.found = found};
+    struct repeat_check exact = {.found = &texts};
+
+    match_cells(file, first_row, added, QRES_AS_IS, &check);
+    if (found->rows.count != 0 && file->printer.source.kind == SOURCE_CSV) {
+        match_cells(file, first_row, added, QRES_AS_TEXT, &exact);
+    }
+    dataset_free_repeats(exact.has_long_numbers ? found : &texts);
+    if (exact.has_long_numbers) {
+        *found = texts;
+        check = exact;
+    }
+    if (check.has_several_times || found->rows.count == 0) {
+        return QRES_OK;
+    }
+    if (found->rows.count == found->row_count) {
+        dataset_free_repeats(found);
+        return fault_set(fault, QRES_E_DATA,
+                         "the new rows repeat stored ones of one timestamp; if "
+                         "they are further readings, add them with --force");
+    }
+    if (check.has_equal_rows ||
+        qres_moment_utc(&added->first) == qres_moment_utc(&added->last)) {
+        dataset_free_repeats(found);
+    }
+    return QRES_OK;
 }
 
 bool dataset_scales_to_unix_time(int64_t time_ns) {
@@ -331,7 +392,7 @@ static bool lacks_zone(const struct qres_file *file,
 }
 
 static int check_new_rows(const struct qres_file *file, uint64_t first_row,
-                          struct fault *fault) {
+                          struct append_repeats *repeats, struct fault *fault) {
     /* Years that nanoseconds cannot hold stand for "never" or "unknown". */
     struct time_search added = {.from_ns = -QRES_MOMENT_FAR + 1,
                                 .to_ns = QRES_MOMENT_FAR - 1};
@@ -377,13 +438,9 @@ static int check_new_rows(const struct qres_file *file, uint64_t first_row,
                          added.counts.time_name);
     }
     /* Times of day without a date recur. */
-    if (parts != QRES_MOMENT_CLOCK &&
-        repeats_rows(file, first_row, &added.found)) {
-        return fault_set(fault, QRES_E_DATA,
-                         "the new rows repeat stored ones; add only the others "
-                         "with `qres merge --unique`, or all with --force");
-    }
-    return QRES_OK;
+    return parts != QRES_MOMENT_CLOCK
+               ? find_repeats(file, first_row, &added.found, repeats, fault)
+               : QRES_OK;
 }
 
 /*
@@ -405,10 +462,10 @@ static bool may_have_times(const struct qres_file *file) {
     return printer->typed_times.key.count != 0;
 }
 
-/* The new rows start at `first_row`, or else in the chunks from `offset`. */
 static int check_grown_file(const char *path, struct qres_options options,
-                            uint64_t first_row, uint64_t offset,
+                            uint64_t first_row, struct append_repeats *repeats,
                             struct fault *fault) {
+    struct append_repeats own = {0};
     struct files_locale locale;
     struct fault ignored = {0};
     struct qres_file *file;
@@ -416,52 +473,72 @@ static int check_grown_file(const char *path, struct qres_options options,
     options.only_qres = options.partial = 1;
     files_enter(&locale);
     file = files_open(path, &options, &ignored);
-    if (ignored.result == QRES_OK && files_know(file, &ignored) == QRES_OK) {
-        const struct group_index *index = &file->printer.index;
-
-        for (size_t i = index->places.count;
-             i-- > 0 && index->places.items[i].group.offset >= offset;) {
-            first_row = index->places.items[i].first_row;
-        }
-        if (first_row != UINT64_MAX && may_have_times(file)) {
-            (void)check_new_rows(file, first_row, fault);
-        }
+    if (ignored.result == QRES_OK && files_know(file, &ignored) == QRES_OK &&
+        first_row < file->info.row_count && may_have_times(file)) {
+        (void)check_new_rows(file, first_row, repeats != NULL ? repeats : &own,
+                             fault);
     }
     files_leave(&locale);
     qres_file_close(file);
+    if (own.rows.count != 0) {
+        (void)fault_set(fault, QRES_E_DATA,
+                        "the new rows repeat stored ones; add only the others "
+                        "with `qres merge --unique`, or all with --force");
+    }
+    dataset_free_repeats(&own);
     return fault->result;
 }
 
 int dataset_check_append(const char *path, const struct qres_options *options,
                          uint64_t first_row, struct fault *fault) {
-    return check_grown_file(path, *options, first_row, UINT64_MAX, fault);
+    return check_grown_file(path, *options, first_row, NULL, fault);
 }
 
 static int64_t read_grown_file(void *context, uint64_t offset, void *out,
                                size_t size) {
-    const struct file_growth *growth = context;
-    uint64_t left = offset < growth->offset ? growth->offset - offset : 0;
+    const struct staged_growth *growth = context;
+    struct fault fault = {0};
     size_t got = 0;
 
-    if (left != 0 &&
-        input_read_at(growth->file, offset, out, left < size ? left : size,
-                      &got, &(struct fault){0}) != QRES_OK) {
-        return -1;
+    if (offset < growth->offset) {
+        uint64_t left = growth->offset - offset;
+
+        (void)input_read_at(growth->file, offset, out,
+                            left < size ? (size_t)left : size, &got, &fault);
+    } else {
+        (void)input_read_at(growth->chunks, offset - growth->offset, out, size,
+                            &got, &fault);
     }
-    for (offset += got; got < size && offset >= growth->offset &&
-                        offset - growth->offset < growth->chunks.size;
-         offset++) {
-        ((uint8_t *)out)[got++] = growth->chunks.text[offset - growth->offset];
-    }
-    return (int64_t)got;
+    return fault.result == QRES_OK ? (int64_t)got : -1;
+}
+
+int dataset_check_staged(struct staged_growth *growth, const char *prior,
+                         struct append_repeats *repeats, struct fault *fault) {
+    const struct qres_options options = {.size = growth->offset +
+                                                 growth->chunks->size,
+                                         .read = read_grown_file,
+                                         .context = growth,
+                                         .prior = prior};
+
+    return check_grown_file(growth->file->name, options, growth->first_row,
+                            repeats, fault);
 }
 
 int dataset_check_growth(struct file_growth *growth, struct fault *fault) {
-    const struct qres_options options = {.size = growth->offset +
-                                                 growth->chunks.size,
-                                         .read = read_grown_file,
-                                         .context = growth};
+    struct append_repeats *repeats = growth->context;
+    struct group_index index = {0};
+    struct input chunks;
+    struct staged_growth staged = {growth->file, growth->offset, &chunks, 0};
+    int result =
+        group_index_read(&index, growth->file, GROUP_INDEX_NO_COLUMN, fault);
 
-    return check_grown_file(growth->path, options, UINT64_MAX, growth->offset,
-                            fault);
+    staged.first_row = index.rows;
+    group_index_free(&index);
+    RETURN_IF_ERROR(result);
+    input_memory(&chunks, growth->chunks.text, growth->chunks.size);
+    RETURN_IF_ERROR(dataset_check_staged(&staged, NULL, repeats, fault));
+    return repeats == NULL || repeats->rows.count == 0
+               ? QRES_OK
+               : fault_set(fault, QRES_E_DATA,
+                           "the new rows repeat stored ones");
 }

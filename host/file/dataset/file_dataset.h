@@ -320,7 +320,29 @@ struct file_growth;
  */
 int dataset_check_append(const char *path, const struct qres_options *options,
                          uint64_t first_row, struct fault *fault);
-/* The same as the `check` of an appender. */
+
+/* New rows that the file has already, and that an append skips. */
+struct append_repeats {
+    struct u64_array rows; /* ascending positions among the well-formed ones */
+    uint64_t row_count;    /* of all well-formed new rows */
+    uint64_t other_lines;  /* comments and so on, stored among the equal rows */
+    bool repeats_last;     /* one equals the last well-formed stored row */
+};
+
+void dataset_free_repeats(struct append_repeats *repeats);
+
+/* Chunks that are to follow the first `offset` bytes and `first_row` rows. */
+struct staged_growth {
+    const struct input *file;
+    uint64_t offset;
+    const struct input *chunks;
+    uint64_t first_row;
+};
+
+/* Like dataset_check_append, but lists the rows to skip in zeroed `repeats`. */
+int dataset_check_staged(struct staged_growth *growth, const char *prior,
+                         struct append_repeats *repeats, struct fault *fault);
+/* The `check` of an appender. Its context may receive the refused repeats. */
 int dataset_check_growth(struct file_growth *growth, struct fault *fault);
 
 /*
@@ -365,8 +387,10 @@ struct merge_request {
     const char *note; /* of a typed table; NULL keeps that of the file */
     /* Receives the name of the temporary file; or NULL. */
     void (*on_temporary)(const char *path);
-    bool adds_index;  /* the unnamed one of a further input becomes a column */
-    bool encodes_all; /* no row group is copied */
+    bool adds_index; /* the unnamed one of a further input becomes a column */
+    /* A text table with so many rows loses its last line, which is open. */
+    uint64_t unfinished_row;
+    bool encodes_all;    /* no row group is copied */
     bool is_interactive; /* QRES_UNDO_DEFAULT keeps a version if rows go */
     bool is_command;     /* `qres merge`, which says how to undo */
     const struct merge_share *share; /* in a change to a directory; or NULL */
@@ -399,6 +423,15 @@ int merge_join_without_keys(struct joined *joined, const char *target,
                             const char *path,
                             const struct qres_options *options,
                             struct fault *fault);
+/*
+ * Writes the text of `input` in UTF-8 to a scratch file, without the repeats of
+ * an append to `target`. Returns 1 instead if the input completes the target's
+ * last line, which must first be removed. Close `scratch` in any case.
+ */
+int merge_omit_repeats(const struct qres_file *target,
+                       const struct qres_file *input,
+                       const struct append_repeats *repeats,
+                       struct output *scratch, struct fault *fault);
 /* The value that a file's path gives a column, for a binding; or false. */
 bool merge_find_path_key(const char *target, const char *name,
                          char value[DATASET_PATH_SIZE]);

@@ -32,7 +32,10 @@ struct merge_input {
     int64_t surplus[2];         /* old minus new rows with each of these keys */
     struct time_array instants; /* of a further input, ascending */
     struct merge_member *member; /* or NULL */
-    struct u32_array path_keys;  /* fields that the target's path supplies */
+    /* Its rows in the formats of the first input, as a .qres file; or empty. */
+    struct qres_buffer converted;
+    bool was_compared;
+    struct u32_array path_keys; /* fields that the target's path supplies */
 };
 
 /* The timestamps of the first input that has any, and how others compare. */
@@ -53,6 +56,8 @@ struct merge_times {
 struct qres_file *merge_open_file(const struct merge_job *merge, size_t index,
                                   const struct qres_options *options,
                                   struct fault *fault);
+/* Sets `converted` of a further input if it needs that; see new_rows.h. */
+int merge_convert_input(struct merge_job *merge, size_t index);
 /* Opens an intact table, and blames it for errors. Close *file in any case. */
 int merge_open_input(struct merge_job *merge, size_t index,
                      struct qres_file **file);
@@ -108,7 +113,10 @@ struct qres_head_choice merge_head_of(const struct qres_file *file);
 /* Writes that text to a scratch file, which is to be closed in any case. */
 int merge_restore_text(const struct qres_file *file, struct output *scratch,
                        struct fault *fault);
-/* The same for an export without the `omitted` fields, in UTF-8. */
+/* Its last line, if that has no line ending. Returns 0 or QRES_E_MEMORY. */
+int merge_read_open_line(const struct qres_file *file,
+                         struct qres_buffer *line);
+/* Like merge_restore_text, for an export without the `omitted` fields, in UTF-8. */
 int merge_export_text(const struct qres_file *file,
                       const struct u32_array *omitted, enum qres_form form,
                       struct output *scratch, struct fault *fault);
@@ -125,8 +133,9 @@ int merge_join_file(struct joined *joined, const char *path,
 struct merge_stage {
     struct output scratch;
     struct input first;
-    struct input appended; /* in the scratch file, unless `is_joined` */
-    struct input table;    /* both, or only one of them */
+    struct input appended;       /* in the scratch file, unless `is_joined` */
+    struct qres_file *shortened; /* see merge_request.unfinished_row */
+    struct input table;          /* both, or only one of them */
     struct merge_bypass bypass;
     bool is_joined; /* otherwise it has the format of the first input */
 };

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "append_job.h"
 #include "merge_private.h"
 #include "joined.h"
 #include "text_csv.h"
@@ -177,6 +178,19 @@ struct text_spool {
     struct qres_buffer utf8;
     struct merge_bypass *bypass;
     bool seeks_wrapper;
+    struct repeat_filter *filter; /* instead of `bypass`; or NULL */
+};
+
+/* Drops the lines that a table has already from its grown text. */
+struct repeat_filter {
+    const struct append_repeats *repeats;
+    size_t skipped;
+    uint64_t position;          /* of the next well-formed row */
+    uint64_t other_lines;       /* that may still be dropped */
+    uint64_t lines_left;        /* of the input */
+    struct qres_buffer open[2]; /* last lines without an ending: old and new */
+    bool has_kept;
+    bool completes_line;
 };
 
 static int spool_exported(void *context, const void *bytes, size_t size) {
@@ -278,6 +292,45 @@ static int spool_restored(struct text_spool *spool, struct qres_cell text,
                : spool_exported(spool, spool->utf8.data, spool->utf8.size);
 }
 
+/* Whether the line is the old open one, and an append cannot give it its end. */
+static bool completes_open_line(const struct repeat_filter *filter,
+                                struct qres_cell line, size_t ending_size) {
+    const struct qres_buffer *old = &filter->open[0];
+
+    return old->size != 0 && line.size > old->size &&
+           memcmp(line.text, old->data, old->size) == 0 &&
+           (line.size != old->size + ending_size || filter->lines_left == 0 ||
+            line.text[line.size - 1] != '\n');
+}
+
+static int spool_unrepeated(struct text_spool *spool, struct qres_cell line,
+                            bool is_malformed) {
+    struct repeat_filter *filter = spool->filter;
+    const struct u64_array *rows = &filter->repeats->rows;
+    bool is_repeat = is_malformed
+                         ? !filter->has_kept && filter->other_lines != 0
+                         : filter->skipped < rows->count &&
+                               rows->items[filter->skipped] == filter->position;
+
+    RETURN_IF_ERROR(restore_syntax(spool, line, false));
+    line = qres_buffer_view(&spool->utf8);
+    if (--filter->lines_left == 0 && filter->open[1].size != 0) {
+        line = qres_buffer_view(&filter->open[1]);
+    }
+    filter->position += !is_malformed;
+    filter->skipped += is_repeat && !is_malformed;
+    filter->other_lines -= is_repeat && is_malformed;
+    if (!filter->has_kept && filter->skipped == rows->count &&
+        (!is_repeat || is_malformed || filter->repeats->repeats_last)) {
+        filter->completes_line |= completes_open_line(
+            filter, line, 1u + spool->groups.table.dialect.crlf);
+    }
+    filter->has_kept |= !is_repeat;
+    return is_repeat || line.size == 0
+               ? QRES_OK
+               : spool_exported(spool, line.text, line.size);
+}
+
 static int spool_line(void *context, uint32_t row, struct qres_cell line,
                       bool is_malformed) {
     struct text_spool *spool = context;
@@ -285,6 +338,9 @@ static int spool_line(void *context, uint32_t row, struct qres_cell line,
     struct merge_bypass *bypass = spool->bypass;
 
     (void)row;
+    if (spool->filter != NULL) {
+        return spool_unrepeated(spool, line, is_malformed);
+    }
     if (bypass == NULL) {
         return spool_restored(spool, line, false);
     }
@@ -349,6 +405,82 @@ static int spool_text_table(struct text_spool *spool,
                           "truncated file: no further complete chunk");
 }
 
+static void close_text_spool(struct text_spool *spool) {
+    table_groups_close(&spool->groups);
+    rewritten_close(&spool->syntax);
+    qres_buffer_free(&spool->lines);
+    qres_buffer_free(&spool->utf8);
+}
+
+static int keep_open_line(void *context, const void *bytes, size_t size) {
+    struct qres_buffer *line = context;
+    const uint8_t *text = bytes;
+    size_t start = size;
+
+    while (start != 0 && text[start - 1] != '\n') {
+        start--;
+    }
+    line->size = start != 0 ? 0 : line->size;
+    return qres_buffer_put(line, text + start, size - start);
+}
+
+int merge_read_open_line(const struct qres_file *file,
+                         struct qres_buffer *line) {
+    const struct source_format *source = &file->printer.source;
+    struct append_job job = {0};
+    struct input in = file->qres;
+    int result;
+
+    input_seek(&in, 0);
+    result = append_job_open(&job, &in, &file->prior.prior, &(struct fault){0});
+    if (result == QRES_OK && job.head.last.size != 0 &&
+        job.head.last.data[job.head.last.size - 1] != '\n' &&
+        !source_is_json_array(source)) {
+        result = qres_file_export(file, NULL, QRES_ORIGINAL, keep_open_line,
+                                  line, NULL);
+    }
+    append_job_close(&job);
+    /* Other encodings cannot be compared with the converted lines. */
+    if (line->size != 0 && (!text_is_utf8(qres_buffer_view(line)) ||
+                            memchr(line->data, '\0', line->size) != NULL ||
+                            line->size > QRES_TABLE_LINE_MAX)) {
+        line->size = 0;
+    }
+    return result == QRES_E_MEMORY ? result : QRES_OK;
+}
+
+int merge_omit_repeats(const struct qres_file *target,
+                       const struct qres_file *input,
+                       const struct append_repeats *repeats,
+                       struct output *scratch, struct fault *fault) {
+    struct repeat_filter filter = {
+        .repeats = repeats,
+        .other_lines = source_is_json_array(&input->printer.source)
+                           ? 0
+                           : repeats->other_lines,
+        .lines_left = input->info.row_count};
+    struct text_spool spool = {
+        .scratch = scratch, .fault = fault, .filter = &filter};
+    int result = merge_read_open_line(target, &filter.open[0]);
+
+    if (result == QRES_OK) {
+        result = merge_read_open_line(input, &filter.open[1]);
+    }
+    if (result == QRES_OK && input->printer.source.kind == SOURCE_CSV) {
+        result = spool_text_table(&spool, input);
+    }
+    close_text_spool(&spool);
+    qres_buffer_free(&filter.open[0]);
+    qres_buffer_free(&filter.open[1]);
+    RETURN_IF_ERROR(result);
+    if (filter.position != repeats->row_count) {
+        return fault_set(fault, QRES_E_DATA,
+                         "the new rows repeat stored ones; add only the others "
+                         "with `qres merge --unique`, or all with --force");
+    }
+    return filter.completes_line;
+}
+
 /* Without its delimiter, a text must have rows below the skipped lines. */
 static struct qres_head_choice joined_head_of(const struct qres_file *file) {
     const struct printer *printer = &file->printer;
@@ -389,10 +521,7 @@ int merge_join_file(struct joined *joined, const char *path,
         (bypass != NULL && !source_has_layouts(&file->printer.source));
     result = joined_add_text(joined, path, &text, &choice, fault);
     joined->table.has_only_rows = false;
-    table_groups_close(&spool.groups);
-    rewritten_close(&spool.syntax);
-    qres_buffer_free(&spool.lines);
-    qres_buffer_free(&spool.utf8);
+    close_text_spool(&spool);
     output_close(&scratch);
     return result;
 }

@@ -3,8 +3,13 @@
  *
  * Module: file/dataset.
  */
+#include <string.h>
+
+#include "appender_copy.h"
+#include "compress_job.h"
 #include "header_cache.h"
 #include "merge_private.h"
+#include "new_rows.h"
 #include "stored_kind.h"
 
 /* Inputs are read several times, and only the target is locked. */
@@ -53,7 +58,12 @@ struct qres_file *merge_open_file(const struct merge_job *merge, size_t index,
     struct qres_options own = *options;
     struct qres_file *file;
 
-    if (input->member != NULL && input->member->scratch != NULL) {
+    if (input->converted.size != 0) {
+        own.bytes = input->converted.data;
+        own.size = input->converted.size;
+        own.hints = NULL;
+        file = files_open(input->path, &own, fault);
+    } else if (input->member != NULL && input->member->scratch != NULL) {
         own.read = read_piece;
         own.size = input->member->size;
         file = files_open_member(
@@ -71,6 +81,96 @@ struct qres_file *merge_open_file(const struct merge_job *merge, size_t index,
     return file;
 }
 
+/* Compresses the converted text, with the input's types and error bounds. */
+static int keep_converted(struct merge_job *merge, struct merge_input *input,
+                          struct new_rows *rows) {
+    const char *declared = rows->input->printer.types;
+    double bounds[QRES_COLUMNS_MAX] = {0};
+    char types[QRES_COLUMNS_MAX + 1] = "";
+    const struct pack_kept kept = {.types = declared != NULL ? types : NULL,
+                                   .dialect = find_target_dialect(merge)};
+    struct fault *fault = &merge->fault;
+    struct output packed;
+    struct input text;
+    struct compress_job job = {.pack = {.in = &text,
+                                        .out = &packed,
+                                        .level = QRES_LEVEL_FAST,
+                                        .kept = &kept,
+                                        .kept_bounds = bounds}};
+    const struct input_choice choice = {
+        .header = rows->head.header == QRES_HEADER_NONE ? "none" : "1",
+        .skip = rows->head.skip};
+    int result;
+
+    memset(types, COLUMN_TYPE_INFERRED, rows->width);
+    for (size_t i = 0; declared != NULL && i < rows->places.count; i++) {
+        if (rows->places.items[i] != COLUMN_NONE) {
+            types[rows->places.items[i]] = declared[i];
+        }
+    }
+    RETURN_IF_ERROR(
+        files_raise_bounds(rows->input, rows->places.items, bounds, fault));
+    RETURN_IF_ERROR(output_reread(&rows->text, &text, fault));
+    output_memory(&packed);
+    job.head.choice.separator = rows->head.separator;
+    job.pack.quotes_strings =
+        merge->first->printer.table.dialect.quotes_strings;
+    result = compress_job_open(&job, &choice, fault);
+    if (result == QRES_OK) {
+        result = pack(&job.pack, &(struct pack_counts){0}, fault);
+    }
+    if (result == QRES_OK) {
+        result = qres_buffer_put(&input->converted, packed.memory,
+                                 (size_t)packed.size);
+    }
+    compress_job_close(&job);
+    output_close(&packed);
+    return result;
+}
+
+int merge_convert_input(struct merge_job *merge, size_t index) {
+    const struct merge_request *request = &merge->request;
+    struct merge_input *input = &merge->inputs[index];
+    struct qres_options options = request->options;
+    struct new_rows rows = {.target = merge->first,
+                            .is_correction = merge_corrects_rows(merge),
+                            .may_lack_time = !merge_corrects_rows(merge) &&
+                                             (request->plan.replaces != 0 ||
+                                              merge->has_listing ||
+                                              request->adds_columns_only)};
+    struct fault unread = {0}; /* merge_open_input reports it */
+    int result = QRES_OK;
+
+    /* A probe compares stored files, and counts on their row numbers. */
+    if (index == 0 || input->was_compared || merge_share_of(merge)->is_probe) {
+        return QRES_OK;
+    }
+    input->was_compared = true;
+    dataset_mute(&options);
+    options.hints = input->is_stored ? NULL : options.hints;
+    options.memory_max = 0;
+    (void)has_input_changed(input);
+    rows.input = merge_open_file(merge, index, &options, &unread);
+    if (unread.result == QRES_OK) {
+        result = new_rows_convert(&rows, &merge->fault);
+    }
+    if (result == QRES_OK && rows.is_converted) {
+        result = keep_converted(merge, input, &rows);
+    }
+    if (result == QRES_OK && rows.is_converted &&
+        rows.input->printer.source.kind == SOURCE_TYPED &&
+        !merge_corrects_rows(merge)) {
+        result = merge_notice(
+            merge,
+            "the columns of %.200s are stored as text, like those of the first "
+            "input; to keep their types, list that file first",
+            input->path);
+    }
+    new_rows_close(&rows);
+    input->was_compared = result == QRES_OK;
+    return result;
+}
+
 int merge_open_input(struct merge_job *merge, size_t index,
                      struct qres_file **file) {
     struct merge_input *input = &merge->inputs[index];
@@ -83,6 +183,7 @@ int merge_open_input(struct merge_job *merge, size_t index,
         *file = files_share(merge->first);
         return QRES_OK;
     }
+    RETURN_IF_ERROR(merge_convert_input(merge, index));
     options.hints = input->is_stored ? NULL : options.hints;
     options.notice = input->is_muted ? NULL : options.notice;
     input->is_muted = true;

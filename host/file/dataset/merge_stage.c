@@ -6,6 +6,7 @@
  * be joined.
  */
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "append_job.h"
@@ -13,6 +14,7 @@
 #include "merge_private.h"
 #include "format_table.h"
 #include "joined.h"
+#include "new_rows.h"
 
 /* Applies --header, --skip and --encoding, which describe text inputs. */
 static int choose_text_hints(struct merge_job *merge, struct table_head *head,
@@ -73,7 +75,8 @@ static int open_appended_text(struct staged_append *step,
             &step->restored, fault));
         return output_reread(&step->restored, &step->text, fault);
     }
-    if (!merge->inputs[index].is_stored) {
+    if (!merge->inputs[index].is_stored &&
+        merge->inputs[index].converted.size == 0) {
         RETURN_IF_ERROR(
             choose_text_hints(merge, &step->job.head, &step->job.input.text));
         return input_open_rows(&step->text, merge->inputs[index].path, fault);
@@ -182,7 +185,9 @@ static int join_input(struct merge_stage *stage, struct merge_job *merge,
     merge->blamed = input->path;
     stage->bypass.input = (uint32_t)index;
     stage->bypass.has_wrapper = false;
+    RETURN_IF_ERROR(merge_convert_input(merge, index));
     if (index != 0 && !input->is_stored && input->path_keys.count == 0 &&
+        input->converted.size == 0 &&
         !input_survey_needs_reader(merge_survey(input->path))) {
         result = joined_add(joined, input->path, NULL, &merge->fault);
     } else if ((result = merge_open_input(merge, index, &file)) == QRES_OK) {
@@ -390,6 +395,35 @@ static int stage_by_name(struct merge_stage *stage, struct merge_job *merge,
     return result;
 }
 
+/* Compresses the text of the first input again, up to its open last line. */
+static int stage_finished_lines(struct merge_stage *stage,
+                                struct merge_job *merge) {
+    const struct qres_file *first = merge->first;
+    const struct qres_head_choice head = merge_head_of(first);
+    char header[16] = "none";
+    const struct qres_text_hints hints = {
+        .header = head.header != 0 ? header : NULL, .skip = head.skip};
+    struct qres_buffer line = {0};
+    int result = merge_read_open_line(first, &line);
+    size_t size = line.size;
+
+    qres_buffer_free(&line);
+    RETURN_IF_ERROR(result);
+    if (head.header != QRES_HEADER_NONE) {
+        (void)snprintf(header, sizeof header, "%u", (unsigned)head.header);
+    }
+    RETURN_IF_ERROR(merge_restore_text(first, &stage->scratch, &merge->fault));
+    RETURN_IF_ERROR(
+        output_reread(&stage->scratch, &stage->first, &merge->fault));
+    stage->first.size -= size;
+    stage->shortened = new_rows_open(
+        &stage->first, &(struct qres_options){.hints = &hints}, &merge->fault);
+    RETURN_IF_ERROR(merge->fault.result);
+    stage->table = stage->shortened->qres;
+    merge->inputs[0].row_count -= size != 0;
+    return QRES_OK;
+}
+
 int merge_stage_open(struct merge_stage *stage, struct merge_job *merge) {
     const struct qres_file *first = merge->first;
     size_t notice_count = merge->notices.count;
@@ -399,6 +433,10 @@ int merge_stage_open(struct merge_stage *stage, struct merge_job *merge) {
     *stage = (struct merge_stage){.scratch = {.fd = -1}, .table = first->qres};
     input_seek(&stage->table, 0);
     merge->inputs[0].row_count = first->info.row_count;
+    if (merge->request.unfinished_row != 0 &&
+        merge->request.unfinished_row == first->info.row_count) {
+        return stage_finished_lines(stage, merge);
+    }
     if (!merge->request.adds_columns_only && merge->keys.count == 0 &&
         (!merge_edits_rows(merge) ||
          has_movable_rows(&first->printer.source))) {
@@ -426,6 +464,7 @@ int merge_stage_open(struct merge_stage *stage, struct merge_job *merge) {
 
 void merge_stage_close(struct merge_stage *stage) {
     row_queue_free(&stage->bypass.rows);
+    qres_file_close(stage->shortened);
     output_close(&stage->scratch);
 }
 

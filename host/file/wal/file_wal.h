@@ -174,6 +174,7 @@ struct file_growth {
     const struct input *file;
     uint64_t offset;
     struct qres_cell chunks;
+    void *context; /* of the check */
 };
 
 /*

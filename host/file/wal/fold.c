@@ -140,8 +140,11 @@ int fold_rows(const char *path, struct row_tail *tail,
         result = grow_pack(rows, &file, wish, &made, &offset, fault);
     }
     if (result == QRES_OK && wish->check != NULL && file.size != 0) {
-        struct file_growth growth = {
-            path, &file, offset, {made.memory, (size_t)made.size}};
+        struct file_growth growth = {path,
+                                     &file,
+                                     offset,
+                                     {made.memory, (size_t)made.size},
+                                     wish->check_context};
 
         result = wish->check(&growth, fault);
     }

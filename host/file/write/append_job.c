@@ -264,7 +264,6 @@ int append_job_open(struct append_job *job, struct input *file,
     job->tail.index_offset = job->index.index_offset;
     job->tail.version = job->reader.schema.version + 1;
     job->tail.rows = job->index.rows;
-    job->tail.last_row = repeat_last(&job->head.last);
     job->tail.last_text =
         (struct qres_cell){job->head.last.data, job->head.last.size};
     return result;

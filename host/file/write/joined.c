@@ -36,7 +36,11 @@ static int convert_file(struct joined *joined, struct fault *fault) {
 
 int joined_open_file(struct joined *joined, const char *path,
                      struct fault *fault) {
-    RETURN_IF_ERROR(input_open_rows(&joined->in, path, fault));
+    if (joined->substitute.source != NULL) {
+        joined->in = joined->substitute;
+    } else {
+        RETURN_IF_ERROR(input_open_rows(&joined->in, path, fault));
+    }
     return convert_file(joined, fault);
 }
 

@@ -46,6 +46,8 @@ struct joined {
     size_t count;
     struct text_encoding encoding; /* the caller's: of the files, if given */
     struct text_encoding followed; /* the caller's: of the table that goes on */
+    /* The caller's: with a `source`, it replaces the file of any path. */
+    struct input substitute;
     struct qres_union table;
     struct qres_buffer head;
     struct qres_dialect dialect;

@@ -150,6 +150,7 @@ struct pack_job {
     struct table_plan *plan; /* applied, and renewed at the end; or NULL */
     /* May refuse the chunks before fold_rows appends them; or NULL. */
     int (*check)(struct file_growth *growth, struct fault *fault);
+    void *check_context; /* becomes that of the growth */
 };
 
 #define PACK_NO_RECORD UINT64_MAX
@@ -163,7 +164,6 @@ struct tail {
     uint64_t index_offset;
     uint64_t rows;
     uint32_t version;           /* of the schema to write */
-    struct qres_cell last_row;  /* of a table; see repeat.c */
     struct qres_cell last_text; /* the end of its stored text */
 };
 
@@ -171,8 +171,7 @@ struct pack_counts {
     uint64_t rows;
     uint64_t bytes; /* read */
     uint32_t columns;
-    uint32_t mended;   /* pages and groups that did not come back at first */
-    uint64_t repeated; /* rows up to the last that was in the file before */
+    uint32_t mended; /* pages and groups that did not come back at first */
     struct bound_names rounded; /* columns of a text table */
     struct bound_names spared;  /* left exact because they were not named */
     uint64_t misplaced; /* rows below a header row that could not be matched */

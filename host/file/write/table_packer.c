@@ -828,13 +828,6 @@ static int put_group(struct table_packer *table,
     struct group_tasks tasks = {table, group, !changes, QRES_OK};
     int result = changes ? change_columns(table, group) : QRES_OK;
 
-    if (NATIVE_ONLY(table->job->tail != NULL)) {
-        uint32_t rows = repeat_find(group, table->job->tail->last_row);
-
-        if (rows != 0) {
-            table->counts->repeated = table->counts->rows + rows;
-        }
-    }
     if (result == QRES_OK) {
         result = settle_group(table, group, taken);
     }
