@@ -111,6 +111,17 @@ static struct merge_request begin_merging(struct merging *task,
     return request;
 }
 
+enum exit_code merging_shorten(struct merging *task,
+                               const struct options *options, uint64_t rows) {
+    struct merge_request request = begin_merging(task, options, 1);
+
+    request.unfinished_row = rows;
+    if (merge_open(&task->merge, &request, NULL) == QRES_OK) {
+        progress_bar_end(&task->progress);
+    }
+    return task->code;
+}
+
 enum exit_code merging_open(struct merging *task, const struct options *options,
                             size_t operand_count,
                             const struct batch_schema *retyped) {

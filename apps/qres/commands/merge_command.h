@@ -30,5 +30,8 @@ struct merging {
 enum exit_code merging_open(struct merging *task, const struct options *options,
                             size_t operand_count,
                             const struct batch_schema *retyped);
+/* The same for a copy without the unfinished last line of so many rows. */
+enum exit_code merging_shorten(struct merging *task,
+                               const struct options *options, uint64_t rows);
 
 #endif

@@ -497,6 +497,7 @@ void merge_close(struct merge_job *merge) {
         free((void *)merge->inputs[i].keys);
         ARRAY_FREE(&merge->inputs[i].instants);
         ARRAY_FREE(&merge->inputs[i].path_keys);
+        qres_buffer_free(&merge->inputs[i].converted);
     }
     ARRAY_FREE(&merge->groups.times);
     ARRAY_FREE(&merge->groups.is_copied);
