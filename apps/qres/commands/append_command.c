@@ -312,7 +312,9 @@ static int skip_repeats(struct appending *task, struct pack_counts *counts,
     return add_rows(task, task->blamed, counts, fault);
 }
 
-static int write_staged(struct appending *task, struct fault *fault) {
+/* Repeating an append leaves the file as it is. */
+static int write_staged(struct appending *task, uint64_t row_count,
+                        struct fault *fault) {
     uint8_t piece[16384];
     struct input chunks;
     size_t got = 0;
@@ -320,6 +322,11 @@ static int write_staged(struct appending *task, struct fault *fault) {
     RETURN_IF_ERROR(output_reread(&task->staged, &chunks, fault));
     RETURN_IF_ERROR(
         output_append(&task->out, task->path, task->job.index.end, fault));
+    if (row_count == 0 && task->repeats.rows.count != 0 &&
+        task->job.index.is_complete && task->options->time == NULL &&
+        task->options->time_format == NULL) {
+        return QRES_OK;
+    }
     do {
         RETURN_IF_ERROR(input_read(&chunks, piece, sizeof piece, &got, fault));
         RETURN_IF_ERROR(output_write(&task->out, piece, got, fault));
@@ -355,7 +362,8 @@ static int write_new_rows(struct appending *task, struct pack_counts *counts,
     if (task->repeats.rows.count != 0) {
         RETURN_IF_ERROR(skip_repeats(task, counts, fault));
     }
-    return task->staged.name != NULL ? write_staged(task, fault) : QRES_OK;
+    return task->staged.name != NULL ? write_staged(task, counts->rows, fault)
+                                     : QRES_OK;
 }
 
 /* ---- the report --------------------------------------------------------- */

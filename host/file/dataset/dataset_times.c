@@ -11,6 +11,7 @@
 #include "arrow_data.h"
 #include "column_role.h"
 #include "file_wal.h"
+#include "files_row_time.h"
 #include "files_rows.h"
 #include "number_text.h"
 
@@ -182,6 +183,7 @@ struct added_row {
 struct repeat_check {
     struct qres_rows *rows;
     ARRAY(struct added_row) added;
+    struct time_columns times;
     uint64_t time; /* the hash of the first repeated timestamp */
     bool has_several_times;
     bool has_equal_rows;   /* among the new ones */
@@ -262,8 +264,7 @@ static int hash_row_range(struct repeat_check *check,
                 ARRAY_PUSH(&check->added,
                            (struct added_row){hash, check->added.count, 0}));
         } else if (equal != NULL) {
-            uint64_t time =
-                hash_decoded_row(check, row, &rows->file->printer.times.key);
+            uint64_t time = hash_decoded_row(check, row, &check->times.key);
 
             check->has_several_times |=
                 found->rows.count != 0 && time != check->time;
@@ -313,7 +314,8 @@ static void match_cells(const struct qres_file *file, uint64_t first_row,
     struct group_times_array groups = {0};
     struct fault ignored = {0};
 
-    if (dataset_group_times(file, false, &groups, &ignored) == QRES_OK &&
+    if (files_current_time(file, &check->times, &ignored) == QRES_OK &&
+        dataset_group_times(file, false, &groups, &ignored) == QRES_OK &&
         files_rows_open(file, &all, false, &check->rows, &ignored) == QRES_OK &&
         hash_groups(check, &groups, first_row, NULL) == QRES_OK) {
         ARRAY_SORT(&check->added, compare_added_rows);
@@ -438,7 +440,7 @@ static int check_new_rows(const struct qres_file *file, uint64_t first_row,
                          added.counts.time_name);
     }
     /* Times of day without a date recur. */
-    return parts != QRES_MOMENT_CLOCK
+    return parts != QRES_MOMENT_CLOCK && !repeats->are_accepted
                ? find_repeats(file, first_row, &added.found, repeats, fault)
                : QRES_OK;
 }
@@ -492,6 +494,13 @@ static int check_grown_file(const char *path, struct qres_options options,
 int dataset_check_append(const char *path, const struct qres_options *options,
                          uint64_t first_row, struct fault *fault) {
     return check_grown_file(path, *options, first_row, NULL, fault);
+}
+
+int dataset_check_joined(const char *path, const struct qres_options *options,
+                         uint64_t first_row, struct fault *fault) {
+    struct append_repeats repeats = {.are_accepted = true};
+
+    return check_grown_file(path, *options, first_row, &repeats, fault);
 }
 
 static int64_t read_grown_file(void *context, uint64_t offset, void *out,

@@ -320,6 +320,9 @@ struct file_growth;
  */
 int dataset_check_append(const char *path, const struct qres_options *options,
                          uint64_t first_row, struct fault *fault);
+/* The same for a new table of several inputs, which may repeat rows. */
+int dataset_check_joined(const char *path, const struct qres_options *options,
+                         uint64_t first_row, struct fault *fault);
 
 /* New rows that the file has already, and that an append skips. */
 struct append_repeats {
@@ -327,6 +330,7 @@ struct append_repeats {
     uint64_t row_count;    /* of all well-formed new rows */
     uint64_t other_lines;  /* comments and so on, stored among the equal rows */
     bool repeats_last;     /* one equals the last well-formed stored row */
+    bool are_accepted;     /* the caller's: none is searched for */
 };
 
 void dataset_free_repeats(struct append_repeats *repeats);

@@ -132,12 +132,14 @@ int merge_convert_input(struct merge_job *merge, size_t index) {
     const struct merge_request *request = &merge->request;
     struct merge_input *input = &merge->inputs[index];
     struct qres_options options = request->options;
-    struct new_rows rows = {.target = merge->first,
-                            .is_correction = merge_corrects_rows(merge),
-                            .may_lack_time = !merge_corrects_rows(merge) &&
-                                             (request->plan.replaces != 0 ||
-                                              merge->has_listing ||
-                                              request->adds_columns_only)};
+    struct new_rows rows = {
+        .target = merge->first,
+        .is_correction = merge_corrects_rows(merge),
+        .find_index =
+            merge_corrects_rows(merge) ? frame_note_row_numbers : NULL,
+        .may_lack_time = !merge_corrects_rows(merge) &&
+                         (request->plan.replaces != 0 || merge->has_listing ||
+                          request->adds_columns_only)};
     struct fault unread = {0}; /* merge_open_input reports it */
     int result = QRES_OK;
 

@@ -278,22 +278,6 @@ static int check_date_order(struct merge_job *merge,
                            qres_date_order_name(earlier));
 }
 
-static int compare_time_formats(struct merge_job *merge,
-                                const struct time_columns *own) {
-    struct merge_times *times = &merge->times;
-
-    if (strcmp(own->key.format, times->key.format) == 0) {
-        return QRES_OK;
-    }
-    times->has_other_formats = true;
-    return has_unix_format(&own->key) && has_unix_format(&times->key)
-               ? fault_set(&merge->fault, QRES_E_DATA,
-                           "its Unix times have another unit (%s) than those "
-                           "of earlier input (%s); convert them to one unit",
-                           own->key.format, times->key.format)
-               : QRES_OK;
-}
-
 /* The result has the zone of the first input. */
 static int place_merge_range(struct merge_job *merge,
                              const struct qres_file *file) {
@@ -379,8 +363,8 @@ int merge_note_times(struct merge_job *merge, size_t index,
     if (times->is_converted) {
         return QRES_OK;
     }
-    RETURN_IF_ERROR(check_date_order(merge, &own));
-    return compare_time_formats(merge, &own);
+    times->has_other_formats |= strcmp(own.key.format, times->key.format) != 0;
+    return check_date_order(merge, &own);
 }
 
 /* ---- the same times before and after ------------------------------------ */
@@ -449,9 +433,10 @@ static int64_t read_merge_result(void *context, uint64_t offset, void *out,
     return platform_read_at(result->fd, out, size, offset);
 }
 
-/* Whether the merge only adds rows to its target, as an append does. */
+/* Whether the merge only adds rows to its first input, as an append does. */
 static bool is_checked_append(const struct merge_job *merge) {
-    return merge->input_count > 1 && merge->inputs[0].is_target &&
+    return merge->input_count > 1 &&
+           (merge->inputs[0].is_target || !merge->has_listing) &&
            !merge_edits_rows(merge) && !merge->request.adds_columns_only &&
            merge->keys.count == 0 && merge->request.plan.replaces == 0;
 }
@@ -461,13 +446,17 @@ int merge_verify_times(struct merge_job *merge) {
                                          .read = read_merge_result,
                                          .context = &merge->out};
     struct fault *fault = &merge->fault;
+    uint64_t first_row = merge->inputs[0].row_count;
     struct time_span written = {0};
     struct qres_file *file;
 
     if (is_checked_append(merge)) {
         merge->blamed = merge->target;
-        RETURN_IF_ERROR(dataset_check_append(
-            merge->target, &options, merge->inputs[0].row_count, fault));
+        RETURN_IF_ERROR(merge->inputs[0].is_target
+                            ? dataset_check_append(merge->target, &options,
+                                                   first_row, fault)
+                            : dataset_check_joined(merge->target, &options,
+                                                   first_row, fault));
     }
     if (merge_needs_times(merge) ? merge->times.kept.known == 0
                                  : !merge->times.has_other_formats) {

@@ -6,6 +6,7 @@
 #include "append_job.h"
 #include "appender_copy.h"
 #include "file_library_private.h"
+#include "new_rows.h"
 #include "file_wal.h"
 #include "files_row_time.h"
 #include "open_file.h"
@@ -113,17 +114,49 @@ static const struct pack_job *checked_wish(struct qres_appender *appender) {
     return &appender->wish;
 }
 
+/* Replaces `rows` by text in `*copy`, if they need the target's formats. */
+static int convert_pushed(const struct qres_appender *appender,
+                          struct row_text *rows, uint8_t **copy,
+                          struct fault *fault) {
+    const struct qres_text_hints hints = {.header = "1",
+                                          .skip = rows->head_lines};
+    struct fault unread = {0}; /* encoding the rows reports it */
+    struct qres_file *target =
+        files_open(appender->target, &(struct qres_options){0}, &unread);
+    struct new_rows pushed = {.target = target, .may_lack_time = true};
+    struct input text;
+
+    input_memory(&text, rows->bytes, rows->size);
+    if (unread.result == QRES_OK && files_know(target, &unread) == QRES_OK &&
+        new_rows_read(&pushed, &text, &(struct qres_options){.hints = &hints},
+                      true, fault) == QRES_OK &&
+        pushed.is_converted &&
+        output_reread(&pushed.text, &text, fault) == QRES_OK &&
+        input_take_all(&text, copy, &rows->size, fault) == QRES_OK) {
+        rows->bytes = *copy;
+        rows->kind = pushed.head.skip != 0 ? ROWS_BY_NAME : ROWS_ONLY;
+        rows->head_lines = (uint8_t)pushed.head.skip;
+        rows->separator = pushed.head.separator;
+    }
+    new_rows_close(&pushed);
+    qres_file_close(target);
+    return fault->result;
+}
+
 int appender_fold(struct qres_appender *appender, bool all,
                   struct fault *fault) {
     struct row_text rows = waiting(appender, appender->text.size);
     bool appends = appender->mode == QRES_APPEND;
+    uint8_t *converted = NULL;
+    size_t size;
     int result;
 
-    if (!all) {
-        rows.size = rows_end(rows.bytes, rows.size);
-    }
-    if (rows.size == 0) {
+    size = rows.size = all ? rows.size : rows_end(rows.bytes, rows.size);
+    if (size == 0) {
         return QRES_OK;
+    }
+    if (appender->converts && appender->is_pushed && rows.head_lines != 0) {
+        RETURN_IF_ERROR(convert_pushed(appender, &rows, &converted, fault));
     }
     result = fold_rows(appender->target, appends ? &appender->tail : NULL,
                        &rows, checked_wish(appender), fault);
@@ -133,13 +166,20 @@ int appender_fold(struct qres_appender *appender, bool all,
     }
     if (result == QRES_OK) {
         appender->fits = true;
-        forget(appender, rows.size);
+        forget(appender, size);
     }
+    free(converted);
     return result;
 }
 
-void appender_check_with(struct qres_appender *appender, append_check *check) {
+void appender_check_with(struct qres_appender *appender, append_check *check,
+                         void *context) {
     appender->wish.check = check;
+    appender->wish.check_context = context;
+}
+
+void appender_convert_rows(struct qres_appender *appender) {
+    appender->converts = true;
 }
 
 int appender_begin(struct qres_appender *appender, uint8_t kind,
@@ -446,8 +486,9 @@ int qres_appender_open(struct qres_appender **appender, const char *path,
 
 int appender_settle(struct qres_appender *appender, uint64_t row_count,
                     struct fault *fault) {
-    int result =
-        appender->kind == ROWS_BY_NAME ? check_fit(appender, fault) : QRES_OK;
+    int result = appender->kind == ROWS_BY_NAME && !appender->converts
+                     ? check_fit(appender, fault)
+                     : QRES_OK;
 
     appender->rows += row_count;
     if (result == QRES_OK && appender->text.size >= TEXT_MOST) {

@@ -35,8 +35,14 @@ void appender_expect_rows(struct qres_appender *appender, uint64_t count);
 /* Sets the `plan` of its pack jobs, which must outlive the appender. */
 void appender_share_plan(struct qres_appender *appender,
                          struct table_plan *plan);
-/* Sets the `check` of its pack jobs. */
-void appender_check_with(struct qres_appender *appender, append_check *check);
+/* Sets the `check` of its pack jobs, and its context. */
+void appender_check_with(struct qres_appender *appender, append_check *check,
+                         void *context);
+/*
+ * Gives pushed rows the formats of a text table (new_rows.h). They must not be
+ * synced, because they are compared with the file only when they enter it.
+ */
+void appender_convert_rows(struct qres_appender *appender);
 
 struct arrow_copy {
     const double *bounds; /* of a new file, one per column; or NULL */

@@ -461,7 +461,7 @@ int arrow_import_copy(const char *path, struct ArrowArrayStream *stream,
              i++) {
             appender_keep_bound(import->appender, i, copy->bounds[i]);
         }
-        appender_check_with(import->appender, copy->check);
+        appender_check_with(import->appender, copy->check, NULL);
         result =
             report_arrow_import(import, drain_arrow_stream(import, stream));
     }

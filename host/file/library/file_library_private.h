@@ -128,6 +128,7 @@ struct qres_appender {
     bool fits;               /* it was held against the file */
     bool is_pushed;          /* it is in the layout of appender_align */
     bool is_revocable; /* a failed copy truncates the file, so it must stay */
+    bool converts;     /* see appender_convert_rows */
     bool is_finished;
     bool is_new; /* the file did not exist, or is being replaced */
     void (*notice)(void *context, const struct qres_error *what); /* or NULL */

@@ -7,6 +7,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "arrow_data.h"
@@ -159,10 +160,34 @@ bool new_cells_time(const struct qres_file *target, const struct time_key *key,
         return true;
     }
     qres_moment_write(&moment, cells->text);
-    if (qres_moment_parts(key->format) == QRES_MOMENT_CLOCK) {
-        return false;
+    return qres_moment_parts(key->format) != QRES_MOMENT_CLOCK &&
+           reads_back(target, key, &moment, cells);
+}
+
+struct qres_cell new_cells_duration(const struct qres_file *target,
+                                    uint32_t column, struct qres_cell cell,
+                                    char out[NEW_NUMBER_SIZE]) {
+    const char *format = target->printer.time_formats[column];
+    char text[QRES_MOMENT_TEXT_SIZE];
+    char *rest;
+    unsigned long long hours;
+
+    if (cell.size >= sizeof text || !is_ascii_digit(qres_cell_byte(cell, 0))) {
+        return cell;
     }
-    return reads_back(target, key, &moment, cells);
+    (void)snprintf(text, sizeof text, "%.*s", (int)cell.size,
+                   (const char *)cell.text);
+    hours = 24 * strtoull(text, &rest, 10);
+    if (strncmp(rest, " days ", strlen(" days ")) != 0) {
+        return cell;
+    }
+    hours += strtoull(rest + strlen(" days "), &rest, 10);
+    if (strcmp(format, "%H:%M") == 0 && strlen(rest) == strlen(":00:00") &&
+        strcmp(rest + strlen(":00"), ":00") == 0) {
+        rest[strlen(":00")] = '\0';
+    }
+    (void)snprintf(out, NEW_NUMBER_SIZE, "%02llu%s", hours, rest);
+    return qres_cell_of(out);
 }
 
 /* ---- numbers, nulls and Booleans ---------------------------------------- */

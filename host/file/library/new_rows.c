@@ -126,6 +126,9 @@ static int match_new_names(struct row_converter *converter) {
     const struct qres_file *target = converter->target;
     uint32_t count = (uint32_t)input->info.field_count;
     uint32_t first = has_row_numbers(converter);
+    uint32_t index = converter->rows->find_index != NULL
+                         ? converter->rows->find_index(input)
+                         : COLUMN_NONE;
     struct qres_field *named = calloc(count, sizeof *named);
     struct column_union names = {0};
     int result = named != NULL
@@ -147,12 +150,16 @@ static int match_new_names(struct row_converter *converter) {
                                     converter->columns + first);
     }
     for (uint32_t i = first; i < count; i++) {
-        if (!has_header_row(input) && count == target->info.field_count) {
+        if (!has_header_row(input) && count == target->info.field_count &&
+            !source_has_layouts(&target->printer.source)) {
             converter->columns[i] = i;
         }
         if (converter->columns[i] != COLUMN_NONE) {
             converter->fields[converter->columns[i]] = i;
         }
+    }
+    if (index != COLUMN_NONE && converter->columns[index] == COLUMN_NONE) {
+        converter->is_dropped[index] = true;
     }
     column_union_free(&names);
     free(named);
@@ -191,8 +198,6 @@ static int arrange_columns(struct row_converter *converter) {
         }
         if (next.field != COLUMN_NONE) {
             rows->places.items[next.field] = (uint32_t)converter->layout.count;
-            converter->differs |=
-                rows->needs_layout && next.field != converter->layout.count;
         }
         RETURN_IF_ERROR(ARRAY_PUSH(&converter->layout, next));
     }
@@ -219,6 +224,15 @@ static struct time_key key_of_field(const struct qres_file *file,
     return key;
 }
 
+/* The timestamps of a typed table are read and written in ISO 8601. */
+static void describe_typed_time(const struct qres_file *file,
+                                struct time_key *key) {
+    if (!is_text_table(file) && key->count == 1 &&
+        key_of_field(file, key->columns[0]).count != 0) {
+        *key = key_of_field(file, key->columns[0]);
+    }
+}
+
 static bool has_date_and_clock(const struct time_key *key) {
     return key->count != 0 &&
            qres_moment_parts(key->format) > QRES_MOMENT_CLOCK;
@@ -242,6 +256,37 @@ static int add_time_job(struct row_converter *converter,
         converter->is_time[to->columns[i]] = true;
     }
     return ARRAY_PUSH(&converter->times, job);
+}
+
+/* Whether dates such as 06/01/2025 look alike in both formats. */
+static bool may_share_dates(const struct time_key *a,
+                            const struct time_key *b) {
+    return qres_date_order(a->format) != QRES_ORDER_NONE &&
+           qres_date_order(b->format) != QRES_ORDER_NONE &&
+           a->format[strlen("%d")] == b->format[strlen("%d")];
+}
+
+/*
+ * Dates keep the target's order unless one is impossible in it, because months
+ * look like days in the other order. Returns false if they can stay as they are.
+ */
+static bool adopt_date_order(struct time_columns *own,
+                             const struct time_columns *stored) {
+    const struct time_trial *readings = own->evidence.readings;
+    uint8_t order = qres_date_order(stored->key.format);
+
+    if (may_share_dates(&own->key, &stored->key)) {
+        /* If the target leaves the order open, the new rows may decide it. */
+        if (stored->other.count != 0 ||
+            date_evidence_swapped(&readings[order]) != QRES_ORDER_NONE) {
+            return readings[order].other != 0 && stored->other.count == 0;
+        }
+        if (readings[order].known >=
+            readings[qres_date_order(own->key.format)].known) {
+            time_columns_impose(own, order);
+        }
+    }
+    return strcmp(own->key.format, stored->key.format) != 0;
 }
 
 /* Dates such as 4/8/2025 have the order in which they continue the target. */
@@ -301,28 +346,23 @@ static int plan_row_time(struct row_converter *converter) {
     placed = own.key;
     has_wanted = translate_key(&wanted, converter->fields);
     is_placed = translate_key(&placed, converter->columns);
-    if (!is_text_table(converter->input) && own.key.count == 1 &&
-        key_of_field(converter->input, own.key.columns[0]).count != 0) {
-        own.key = key_of_field(converter->input, own.key.columns[0]);
-    }
+    describe_typed_time(converter->input, &own.key);
+    describe_typed_time(converter->target, &stored.key);
     is_regrouped =
-        is_text_table(converter->target) && has_date_and_clock(&stored.key) &&
-        has_date_and_clock(&own.key) &&
-        (own.key.count < stored.key.count ? !has_wanted : !is_placed) &&
-        (own.key.count == 1) != (stored.key.count == 1);
+        (is_text_table(converter->target) ||
+         (is_text_table(converter->input) && stored.key.count == 1)) &&
+        has_date_and_clock(&stored.key) && has_date_and_clock(&own.key) &&
+        (own.key.count == 1) != (stored.key.count == 1) &&
+        (own.key.count == 1 ? !has_wanted : !is_placed);
     if (!has_wanted && !is_regrouped && !converter->rows->may_lack_time) {
         return refuse_timeless(converter, &stored.key);
     }
-    if (!is_text_table(converter->target) || own.key.count == 0 ||
-        (!is_regrouped && (!is_text_table(converter->input) ||
-                           !time_key_same_columns(&wanted, &own.key)))) {
-        return QRES_OK;
-    }
-    /* If both leave the order of dates open, later rows may yet decide it. */
+    /* Otherwise plan_times converts each column by itself. */
     if (!is_regrouped &&
-        (strcmp(own.key.format, stored.key.format) == 0 ||
-         (stored.other.count != 0 &&
-          qres_date_order(own.key.format) != QRES_ORDER_NONE))) {
+        (!is_text_table(converter->target) ||
+         !is_text_table(converter->input) || own.key.count == 0 ||
+         !time_key_same_columns(&wanted, &own.key) ||
+         !adopt_date_order(&own, &stored))) {
         return QRES_OK;
     }
     RETURN_IF_ERROR(settle_date_order(converter, &own, &stored));
@@ -332,21 +372,37 @@ static int plan_row_time(struct row_converter *converter) {
     return add_time_job(converter, &own.key, &stored.key, is_regrouped);
 }
 
+/* A further column of the input that is text, because it has two readings. */
+static int refuse_open_dates(struct row_converter *converter, uint32_t field,
+                             const struct time_key *to) {
+    const struct time_key *readings = converter->input->printer.ambiguous;
+
+    if (!time_key_has(readings, field) || may_share_dates(readings, to)) {
+        return QRES_OK;
+    }
+    return fault_set(converter->fault, QRES_E_ARG,
+                     "the dates of column \"%.40s\" match both '%.30s' and "
+                     "'%.30s'; specify --time-format",
+                     converter->input->fields[field].name, readings[0].format,
+                     readings[1].format);
+}
+
 static int plan_times(struct row_converter *converter) {
     RETURN_IF_ERROR(plan_row_time(converter));
     for (uint32_t i = 0; i < converter->input->info.field_count; i++) {
         uint32_t column = converter->columns[i];
         struct time_key from = key_of_field(converter->input, i);
-        struct time_key to;
+        struct time_key to = {0};
 
-        if (column == COLUMN_NONE || converter->is_time[column] ||
-            from.count == 0 || !is_text_table(converter->target)) {
-            continue;
+        if (column != COLUMN_NONE && !converter->is_time[column] &&
+            is_text_table(converter->target)) {
+            to = key_of_field(converter->target, column);
         }
-        to = key_of_field(converter->target, column);
-        RETURN_IF_ERROR(to.count != 0
-                            ? add_time_job(converter, &from, &to, false)
-                            : QRES_OK);
+        if (to.count != 0 && from.count == 0) {
+            RETURN_IF_ERROR(refuse_open_dates(converter, i, &to));
+        } else if (to.count != 0 && !may_share_dates(&from, &to)) {
+            RETURN_IF_ERROR(add_time_job(converter, &from, &to, false));
+        }
     }
     return QRES_OK;
 }
@@ -503,6 +559,11 @@ static int convert_new_cell(struct row_converter *converter,
         converter->differs |= !qres_cell_same(spelled, cell);
         cell = spelled;
     }
+    if (is_text_table(target) && !is_text && !takes_numbers) {
+        spelled = new_cells_duration(target, at->column, cell, number);
+        converter->differs |= spelled.text != cell.text;
+        cell = spelled;
+    }
     if (takes_numbers && has_number_cells(converter->input, at->field)) {
         return put_new_cell(converter,
                             convert_number(converter, at, cell, number), false);
@@ -649,32 +710,47 @@ static int write_new_head(struct row_converter *converter) {
     return head->skip == 2 ? end_new_line(converter) : QRES_OK;
 }
 
+/* Whether names, or else the layout that the caller needs, require a copy. */
 static bool has_other_layout(const struct row_converter *converter) {
     const struct qres_file *input = converter->input;
     const struct qres_file *target = converter->target;
+    bool is_moved = !source_is_delimited(&input->printer.source) ||
+                    files_text_delimiter(input) != files_text_delimiter(target);
+    bool has_new_columns = false;
 
-    for (size_t i = 0; has_header_row(input) && i < converter->layout.count;
-         i++) {
+    for (size_t i = 0; i < converter->layout.count; i++) {
         const struct new_column *at = &converter->layout.items[i];
 
-        if (at->field != COLUMN_NONE &&
+        if (has_header_row(input) && at->field != COLUMN_NONE &&
             !qres_cell_same(choose_name(converter, at),
                             written_name(input, at->field))) {
             return true;
         }
+        is_moved |= at->field != i;
+        has_new_columns |= at->column == COLUMN_NONE;
     }
+    /* A table with several header rows matches the names itself. */
     return !is_text_table(input) ||
-           (converter->rows->needs_layout &&
-            (!source_is_delimited(&input->printer.source) ||
-             files_text_delimiter(input) != files_text_delimiter(target)));
+           (converter->rows->needs_layout && is_moved && !has_new_columns &&
+            source_is_delimited(&target->printer.source) &&
+            !source_has_layouts(&target->printer.source));
+}
+
+static bool has_thousands(const struct qres_file *file) {
+    const struct file_meanings *meanings = &file->printer.meanings;
+
+    for (uint32_t i = 0; i < meanings->count; i++) {
+        if (meanings->known.counts[i].count[COUNT_GROUPED] != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static int plan_and_convert(struct row_converter *converter) {
     struct new_rows *rows = converter->rows;
     bool is_text = is_text_table(converter->target);
 
-    rows->needs_layout &=
-        is_text && source_is_delimited(&converter->target->printer.source);
     RETURN_IF_ERROR(match_new_names(converter));
     if (count_matches(converter->columns, QRES_COLUMNS_MAX) == 0) {
         return QRES_OK;
@@ -685,8 +761,9 @@ static int plan_and_convert(struct row_converter *converter) {
         source_is_delimited(&converter->target->printer.source)
             ? (uint8_t)files_text_delimiter(converter->target)
             : ',';
-    /* A typed table reads the values itself. */
-    converter->differs |= is_text && has_other_layout(converter);
+    /* A typed table reads all other formats itself. */
+    converter->differs |=
+        is_text ? has_other_layout(converter) : has_thousands(converter->input);
     RETURN_IF_ERROR(is_text ? convert_all_rows(converter) : QRES_OK);
     if (!converter->differs) {
         return QRES_OK;

@@ -17,6 +17,8 @@ struct new_rows {
     bool is_correction; /* any unnamed first column of integers is an index */
     bool may_lack_time; /* the input need not have the timestamp columns */
     bool needs_layout;  /* another delimiter or column order is a difference */
+    /* The field of a typed input that is no data, or COLUMN_NONE; or NULL. */
+    uint32_t (*find_index)(const struct qres_file *input);
 
     bool is_converted;
     struct output text;           /* delimited UTF-8, if `is_converted` */
@@ -69,6 +71,10 @@ uint8_t new_cells_mark(const struct qres_file *target, uint32_t column);
 struct qres_cell new_cells_number(const struct qres_file *target,
                                   uint32_t column, const char *digits,
                                   char out[NEW_NUMBER_SIZE]);
+/* Writes "1 days 02:00:00" of pandas as 26:00:00; other cells are unchanged. */
+struct qres_cell new_cells_duration(const struct qres_file *target,
+                                    uint32_t column, struct qres_cell cell,
+                                    char out[NEW_NUMBER_SIZE]);
 /* The text of a null in a column of numbers or timestamps. */
 struct qres_cell new_cells_null(const struct qres_file *target,
                                 uint32_t column);
