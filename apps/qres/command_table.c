@@ -62,9 +62,9 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "qres decompress weather.qres -o weather.npy\n"},
     [COMMAND_APPEND] =
         {"append", "FILE IN", "append rows to a .qres file",
-         "Appends the rows of IN to FILE. IN must have the same columns; a "
-         "repeated header row is skipped. With --join, the columns of a text "
-         "table may be in a different order, and some may be missing.\n"
+         "Appends the rows of IN to FILE. Columns are matched by name, and "
+         "values get the formats of FILE. Rows that are already stored are "
+         "skipped. With --join, some columns may be missing.\n"
          "Only the end of FILE is modified, so existing rows survive a crash. "
          "If FILE is truncated, the data after its last intact row group is "
          "discarded first. A new column (--add-columns) or a new column "

@@ -208,8 +208,8 @@ static const struct cli_option option_table[] = {
      FIELD(column_types), TYPE_READERS, 0, OPTION_CUSTOM},
     {"join", NULL, NULL, "combine all inputs into one table in OUT",
      FIELD(join), KNOWN_BY(COMPRESS), 0, OPTION_FLAG},
-    {"join", NULL, NULL, "match columns by name instead of position",
-     FIELD(join), KNOWN_BY(APPEND), 0, OPTION_FLAG},
+    {"join", NULL, NULL, "accept input that lacks some columns", FIELD(join),
+     KNOWN_BY(APPEND), 0, OPTION_FLAG},
     {"add-columns", NULL, NULL,
      "like --join, and add the columns that FILE lacks", FIELD(add_columns),
      KNOWN_BY(APPEND), 0, OPTION_FLAG},
@@ -516,7 +516,7 @@ static const struct cli_option last_option_table[] = {
      FIELD(recursive), KNOWN_BY(VERIFY) | KNOWN_BY(INFO), 'r', OPTION_FLAG},
     {"force", NULL, NULL,
      "also append rows that repeat stored ones or have no usable timestamp, "
-     "and to a truncated file",
+     "and to a truncated file; write a pipe as it arrives, without conversion",
      FIELD(force), KNOWN_BY(APPEND), 'f', OPTION_FLAG},
     {"force", NULL, NULL,
      "overwrite OUT; also accept rows that repeat those of FILE or of its "

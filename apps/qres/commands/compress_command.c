@@ -540,11 +540,11 @@ static int pack_task(struct task *task, struct fault *fault) {
         task->out.temporary == NULL) {
         return result;
     }
-    /* Without earlier rows, only the unit of Unix times is checked. */
     RETURN_IF_ERROR(output_reread(&task->out, &(struct input){0}, fault));
-    return dataset_check_append(
+    return dataset_check_joined(
         task->out.temporary,
-        &(struct qres_options){.prior = task->options->prior}, 0, fault);
+        &(struct qres_options){.prior = task->options->prior},
+        task->joined->parts[0].table.rows, fault);
 }
 
 static void report_all(const struct task *task, const struct pack_job *job,
