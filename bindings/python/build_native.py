@@ -110,7 +110,11 @@ void appender_keep_bound(struct qres_appender *, uint32_t column, double bound);
 struct file_growth;
 typedef int append_check(struct file_growth *, struct fault *);
 static append_check *const dataset_check_growth;
-void appender_check_with(struct qres_appender *, append_check *);
+void appender_check_with(struct qres_appender *, append_check *, void *context);
+void appender_convert_rows(struct qres_appender *);
+struct u64_array { uint64_t *items; size_t count; ...; };
+struct append_repeats { struct u64_array rows; ...; };
+void dataset_free_repeats(struct append_repeats *);
 struct arrow_copy { const double *bounds; append_check *check; };
 int arrow_import_copy(const char *, struct ArrowArrayStream *, const struct qres_plan *,
                       const struct qres_options *, const struct arrow_copy *,

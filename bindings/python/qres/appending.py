@@ -1,8 +1,8 @@
 """appending.py: converts new rows to the types of the file that they are added to.
 
-The library converts values for a typed table. A text table stores digits, and only
-its note says what they mean, so they are converted here: a value is converted if that
-keeps it. Otherwise the append fails.
+The library converts values for a typed table, and gives them the formats of a text
+table. The latter stores digits, and only its note says what they mean, so their types
+are converted here: a value is converted if that keeps it. Otherwise the append fails.
 """
 
 import os
@@ -113,16 +113,6 @@ def fit_numbers(column: Column, target: Target) -> None:
     column.values, column.missing = values, nulls if nulls.any() else None
 
 
-def add_unit(column: Column, target: Target) -> None:
-    """Plain numbers would turn a column of cells such as "20.3 kW" into text."""
-    unit = target.field.unit
-    if column.unit not in (None, unit):
-        raise DataError(f"{target.where} has the unit {unit}, but the new rows use "
-                        f"{column.unit}; convert them")
-    column.missing, column.unit = column.nulls(), None
-    column.values = np.array([f"{value} {unit}" for value in column.values], object)
-
-
 def fit_text_column(column: Column, target: Target, has: str, gets: str) -> None:
     if column.logical.type == "decimal":
         raise UsageError(f"{target.where} cannot store Decimal values, because the "
@@ -132,8 +122,6 @@ def fit_text_column(column: Column, target: Target, has: str, gets: str) -> None
         fit_times(column, target)
     elif has == gets != "strings":
         fit_numbers(column, target)
-        if target.file.numbers(target.place).unit:
-            add_unit(column, target)
 
 
 # ---- all tables -------------------------------------------------------------
@@ -220,6 +208,18 @@ def check_index(file: File, names: list[str]) -> None:
                 and file.fields[place].dtype.kind == "m"):
             raise DataError(f"{file.path}: the new rows lack the index column {name}; "
                             "include it")
+
+
+def keep_rows(column: Column, is_kept: Array) -> None:
+    column.values = column.values[is_kept]
+    if column.missing is not None:
+        column.missing = column.missing[is_kept]
+    if column.packed:
+        data, offsets = column.packed
+        sizes = np.diff(offsets)
+        text = np.frombuffer(data or b"", "u1")[offsets[0]:offsets[-1]]
+        column.packed = (text[np.repeat(is_kept, sizes)].tobytes(),
+                         np.concatenate([[0], np.cumsum(sizes[is_kept])]).astype("i8"))
 
 
 def repeats_path_key(column: Column, file: File) -> bool:

@@ -1,10 +1,13 @@
 """writing.py: frames into .qres files."""
 
 import os
+from collections.abc import Sized
 from typing import Any, Optional
 
+import numpy as np
+
 from ._native import ffi, lib
-from .appending import fit_columns, repeats_path_key
+from .appending import fit_columns, keep_rows, repeats_path_key
 from .arrow_pandas import name_index
 from .arrow_writing import Source, append_directly, is_arrow, source_for_copy
 from .bounds import Bound, bound_text
@@ -51,8 +54,7 @@ def plan_append(path: PathLike, columns: list[Column], note: Note, max_error: Bo
                       if not (add_columns and repeats_path_key(one, file))] or columns
         if (note.has_unnamed_index() and len(columns) > 1
                 and columns[0].name not in file.stored and columns[0].dtype == "i8"):
-            numbers = range(file.row_count, file.row_count + len(columns[0].values))
-            if is_range or (columns[0].values == numbers).all():
+            if is_range:
                 del columns[0]
             elif not add_columns:
                 raise DataError(
@@ -83,9 +85,20 @@ class Plan:
             field.unit = calls.text(column.unit and column.unit.encode())
         self.kept_bounds: dict[int, float] = {}  # by place in the file
         self.check = ffi.NULL
+        self.repeats = ffi.new("struct append_repeats *")
         self.plan = ffi.new("struct qres_plan *",
                             {"fields": self.fields,
                              "field_count": len(columns)})
+
+
+def append_unless_repeated(path: PathLike, frame: Any, *arguments: Any) -> bool:
+    """Like append_directly, but False for repeats in rows that can be read again."""
+    try:
+        return append_directly(path, *arguments)
+    except DataError as error:
+        if isinstance(frame, Sized) and "repeat stored" in str(error):
+            return False
+        raise
 
 
 def put_arrow(path: PathLike, frame: Any, mode: int, level: Optional[str],
@@ -99,8 +112,10 @@ def put_arrow(path: PathLike, frame: Any, mode: int, level: Optional[str],
                      time=listed_time if time is None else time)
         return
     source = Source(frame)
-    if append_directly(path, source, level, max_error, threads, progress, check):
+    if append_unless_repeated(path, frame, source, level, max_error, threads, progress,
+                              check):
         return
+    source = Source(frame) if isinstance(frame, Sized) else source
     with scratch_directory() as directory:
         staged = os.path.join(directory, "rows.qres")
         try:
@@ -111,8 +126,9 @@ def put_arrow(path: PathLike, frame: Any, mode: int, level: Optional[str],
             raise
         file = File(staged, None, None, {"threads": threads})
         rows = Table([file]).read()
-        if any(one.is_dictionary for one in source.fields) and append_directly(
-                path, Source(rows), level, max_error, threads, progress, check, file):
+        if any(one.is_dictionary for one in source.fields) and append_unless_repeated(
+                path, rows, Source(rows), level, max_error, threads, progress, check,
+                file):
             return
         put(path, rows.to_pandas() if source.index else rows, mode, level, max_error,
             threads, progress, add_columns, check=check)
@@ -141,8 +157,9 @@ def put(path: PathLike, frame: Any, mode: int, level: Optional[str],
                          + " rows")
     for column in columns[:note.index]:
         column.is_exact = True
-    bounds, types = (plan_append(path, columns, note, max_error, add_columns,
-                                 has_range_index(frame))
+    # Even an index that equals the positions is data, unless it is a RangeIndex.
+    is_range = has_range_index(frame) and hasattr(frame.index, "step")
+    bounds, types = (plan_append(path, columns, note, max_error, add_columns, is_range)
                      if mode == lib.QRES_APPEND and max(rows) else
                      (plan_write(columns, note, max_error), NewTypes()))
     calls = Calls(os.path.basename(os.fspath(path)), progress)
@@ -206,6 +223,29 @@ def declare_types(calls: Calls, appender: Any, columns: list[Column]) -> None:
 
 def push(path: PathLike, calls: Calls, plan: Plan, columns: list[Column],
          rows: int, options: Any) -> None:
+    """Repeats the attempt without the rows that the file turns out to have."""
+    try:
+        push_all(path, calls, plan, columns, rows, options)
+        return
+    except DataError:
+        found = plan.repeats.rows
+        if not found.count:
+            raise
+        is_new = np.ones(rows, bool)
+        is_new[ffi.unpack(found.items, found.count)] = False
+    finally:
+        lib.dataset_free_repeats(plan.repeats)
+    for column in columns:
+        keep_rows(column, is_new)
+    plan.check = ffi.NULL
+    added = int(is_new.sum())
+    push_all(path, calls, plan, columns, added, options)
+    notify(f"skipped {rows - added} of {rows} new rows, because they are already "
+           "stored; force=True appends all")
+
+
+def push_all(path: PathLike, calls: Calls, plan: Plan, columns: list[Column],
+             rows: int, options: Any) -> None:
     place = ffi.new("struct qres_appender **")
     appender = calls.create(place, lib.qres_appender_close, lib.qres_appender_open,
                             place, calls.text(path), plan.plan, options)
@@ -215,7 +255,9 @@ def push(path: PathLike, calls: Calls, plan: Plan, columns: list[Column],
         declare_types(calls, appender, columns)
         for number, bound in plan.kept_bounds.items():
             lib.appender_keep_bound(appender, number, bound)
-        lib.appender_check_with(appender, plan.check)
+        lib.appender_check_with(appender, plan.check, plan.repeats)
+        if plan.plan.mode == lib.QRES_APPEND:
+            lib.appender_convert_rows(appender)
         lib.appender_expect_rows(appender, rows)
         for begin in range(0, rows, batch):
             end = min(begin + batch, rows)
@@ -328,7 +370,9 @@ def append(path: PathLike, frame: Any, *, add_columns: bool = False,
     type of the new ones, a decimal column gains the digits that new numbers require,
     and a column of objects records its first kind of null, such as `pandas.NA`. For
     these changes, and for new ordered categories or new keys in `attrs`,
-    the file is rewritten atomically.
+    the file is rewritten atomically. A table that was compressed from text gets the
+    values in its own formats. Rows that are already stored are skipped, with a warning
+    that counts them.
 
     Args:
         path: The file to append to. A URL is downloaded and uploaded whole.
@@ -346,14 +390,14 @@ def append(path: PathLike, frame: Any, *, add_columns: bool = False,
         storage_options: Options of the fsspec file system, such as credentials.
         time: The timestamp column of a new file, as for `write`. An existing file must
             already use it.
-        force: Whether to append rows that repeat stored ones or have no usable
-            timestamp, and to a truncated file, instead of failing.
+        force: Whether to append all rows, even those that are already stored or have no
+            usable timestamp, and to append to a truncated file.
 
     Raises:
         UsageError: An argument is invalid, or a value does not fit the type of its
             column.
-        DataError: The file is corrupt, or the new rows do not match its columns, repeat
-            stored rows or lack timestamps.
+        DataError: The file is corrupt, or the new rows do not match its columns, lack
+            timestamps, or only repeat stored rows of one timestamp.
         FileError: The file cannot be written or is locked by another process.
     """
     with local_output(path, storage_options, appends=True) as local, as_stream(

@@ -17,7 +17,7 @@ import pandas as pd
 import polars as pl
 import pyarrow as pa
 import qres
-from frame_checks import posix_only, read, rejected, run_module, same
+from frame_checks import noticed, posix_only, read, rejected, run_module, same
 
 INPUTS = (lambda frame: frame, pl.from_pandas,
           lambda frame: pa.Table.from_pandas(frame, preserve_index=False))
@@ -73,7 +73,7 @@ def test_append_without_timestamps(directory):
             qres.append("t.qres", convert(gaps))
             qres.append("t.qres", convert(day(2)[["v"]]), force=True)
             assert len(qres.open("t.qres")) == 72
-        assert "no timestamp" in append_text(day(2)[["v"]], "--join", check=False)
+        assert "lack the timestamp" in append_text(day(2)[["v"]], "--join", check=False)
         start_file(is_typed, day(1)[["v"]])
         qres.append("t.qres", day(1)[["v"]])
 
@@ -88,15 +88,60 @@ def test_older_day_again(directory):
             start_file(is_typed, day(1))
             for number in 3, 2:  # a late day fills a gap
                 qres.append("t.qres", convert(day(number)))
-            for again in day(1), day(2)[5:6], pd.concat([day(3)[22:], day(4)]):
-                with rejected(directory, words):
-                    qres.append("t.qres", convert(again.reset_index(drop=True)))
+            with rejected(directory, words):
+                qres.append("t.qres", convert(day(2)[5:6].reset_index(drop=True)))
+            with noticed("skipped 24 of 24"):
+                qres.append("t.qres", convert(day(1)))
+            grown = pd.concat([day(3)[22:], day(4)], ignore_index=True)
+            with noticed("skipped 2 of 26"):
+                qres.append("t.qres", convert(grown))
             qres.append("t.qres", convert(day(1).assign(v=-1.5)))  # another sensor
-            assert len(qres.open("t.qres")) == 96
+            assert qres.open("t.qres")["v"].tolist() == [
+                *pd.concat(map(day, (1, 3, 2, 4)))["v"], *[-1.5] * 24]
         start_file(is_typed, day(1))
         assert "warning" not in append_text(day(3)) + append_text(day(2))
-        assert words in append_text(day(1), check=False)
+        assert "skipped 24 rows" in append_text(day(1))
         assert words in append_text(day(3)[7:8], "--join", check=False)
+
+
+def test_repeats_are_counted(directory):
+    os.chdir(directory)
+    log = day(1).iloc[[0, 1, 1, 2, 2, 2, 3]].reset_index(drop=True)
+    log["note"] = ["a", None, None, "bc", "bc", "bc", "é"]
+    for is_typed in True, False:
+        start_file(is_typed, log[:4])
+        with noticed("skipped 4 of 7"):
+            qres.append("t.qres", log)
+        assert qres.open("t.qres")["note"].tolist() == [
+            "a", None, None, "bc", "bc", "bc", "é"]
+
+
+def test_frames_get_the_formats_of_a_text_table(directory):
+    os.chdir(directory)
+    head = ";kWh;p;on\n13.03.2025 08:00;1,25;1,5 kW;TRUE\n"
+    head += "13.03.2025 09:00;2,25;2,5 kW;FALSE\n"
+    Path("t.csv").write_text(head)
+    command("compress", "t.csv")
+    frame = pd.DataFrame({"on": [True, False], "p": [3.5, None], "kWh": [1.125, 2.5],
+                          "c0": pd.to_datetime(["2025-03-14", "2025-03-15"])})
+    qres.append("t.qres", frame[:1])
+    qres.write("new.qres", frame[1:].reset_index(drop=True))
+    command("merge", "t.qres", "new.qres")
+    command("decompress", "-f", "t.qres")
+    assert Path("t.csv").read_text() == (
+        head + "14.03.2025 00:00;1,125;3,5 kW;TRUE\n15.03.2025 00:00;2,5;;FALSE\n")
+
+
+def test_only_a_range_index_is_no_data(directory):
+    os.chdir(directory)
+    for is_typed in True, False:
+        start_file(is_typed, day(1))
+        for first in 0, 24:
+            index = pd.Index(np.arange(24) + first)
+            with rejected(directory, "unnamed index"):
+                qres.append("t.qres", day(2).set_axis(index))
+        qres.append("t.qres", day(2).set_index(pd.RangeIndex(100, 148, 2)))
+        assert len(qres.open("t.qres").fields) == len(day(1).columns)
 
 
 def test_overlap_in_other_forms_of_time(directory):
@@ -111,7 +156,7 @@ def test_overlap_in_other_forms_of_time(directory):
         for is_typed in True, False:
             start_file(is_typed, days[0])
             assert "warning" not in append_text(days[1])
-            assert "repeat stored ones" in append_text(days[0], check=False)
+            assert "skipped 24 rows" in append_text(days[0])
     clock = day(1).assign(time=day(1)["time"].dt.strftime("%H:%M:%S"))
     start_file(False, clock)
     assert "warning" not in append_text(clock)

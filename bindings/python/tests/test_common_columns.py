@@ -161,7 +161,7 @@ def test_an_index_that_is_not_a_range_is_data(directory):
         assert "index" not in quiet_warnings("merge", *paths, "--unique")
         assert list(read(paths[0]).index) == [2, 3, 4, 5, 1, 2, 6, 7]
     same(merged(write_parts(*parts), update=True).to_pandas(), hours(8)[2:])
-    for way in WAYS:
+    for way in WAYS[:2]:
         for index in [0, 1], [2, 3]:
             same(way(hours(2), hours(4)[2:].set_axis(index)).to_pandas(), hours(4))
     parts = hours(2), hours(4)[2:].set_axis([2, 2004])

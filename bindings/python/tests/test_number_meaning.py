@@ -187,14 +187,16 @@ def test_files_with_doubtful_marks_give_text(tmp_path):
         assert qres.open(second)["v"].tolist() == ["25.212", "25.112"]
 
 
-def test_append_refuses_other_numbers(tmp_path):
+def test_append_converts_marks_but_not_units(tmp_path):
     target = tmp_path / "a.qres"
-    for old, new, words in [("20,3", "25.5", "decimal point"),
-                            ("20.3 kW", "25200 W", "has the unit kW")]:
-        first, second = two_days(tmp_path, [old] * 24, [new] * 24)
-        subprocess.run([sys.argv[2], "compress", "-qf", first], check=True)
-        with rejected(tmp_path, words):
-            qres.append(target, qres.open(second))
+    first, second = two_days(tmp_path, ["20,3"] * 24, ["25.5"] * 24)
+    subprocess.run([sys.argv[2], "compress", "-qf", first], check=True)
+    qres.append(target, qres.open(second))
+    assert qres.open(target)["v"].tolist() == [20.3] * 24 + [25.5] * 24
+    first, second = two_days(tmp_path, ["20.3 kW"] * 24, ["25200 W"] * 24)
+    subprocess.run([sys.argv[2], "compress", "-qf", first], check=True)
+    with rejected(tmp_path, "has the unit W, but kW"):
+        qres.append(target, qres.open(second))
     qres.append(target, qres.open(first), force=True)
     assert qres.open(target)["v"].tolist() == [20.3] * 48
     assert qres.open(target).fields[1].unit == "kW"
