@@ -5,10 +5,12 @@ Usage: run_ordinary_work.py QRES DIRECTORY... Requires pandas and the package qr
 For each table with timestamps, it changes two rows in pandas and merges them back,
 appends the second half, and deletes a day. pandas writes the new rows, with and
 without its default index, and gives the expected result. A refused change is repeated
-with the option that its message names. Exits with 1 if any result is wrong.
+with the --time that its message names, or with --add-columns.
+Exits with 1 if any result is wrong.
 """
 
 import collections
+import filecmp
 import lzma
 import os
 import pathlib
@@ -18,17 +20,16 @@ import sys
 import tempfile
 import warnings
 from collections.abc import Iterator
-from typing import Optional
 
 import numpy as np
 import pandas as pd
 import qres
 
-SUFFIXES = {".csv", ".dat", ".txt", ".jsonl", ".epw", ".xz"}
+SUFFIXES = (".csv", ".dat", ".txt", ".jsonl", ".epw", ".csv.xz")
 Change = tuple[str, bytes, list[str], pd.DataFrame]  # name, file, command, result
 
 
-def run(*arguments: str) -> Optional[str]:
+def run(*arguments: str) -> str | None:
     """Returns the message of a failure."""
     done = subprocess.run([sys.argv[1], *arguments], capture_output=True, text=True,
                           errors="replace", check=False)
@@ -98,15 +99,21 @@ def is_equal(got: pd.DataFrame, expected: pd.DataFrame) -> bool:
 
 def attempt(change: Change) -> tuple[str, str]:
     """Returns the outcome, and the message of a refusal."""
-    _, stored, (command, *options), expected = change
+    name, stored, (command, *options), expected = change
     pathlib.Path("work.qres").write_bytes(stored)
     refusal = run(command, "work.qres", *options)
     if refusal:
         if pathlib.Path("work.qres").read_bytes() != stored:
             return "wrong", refusal
         named = re.search(r"(--time) '(.*)'", refusal)
-        if not named or run(command, "work.qres", *options, *named.groups()):
+        remedy = named.groups() if named else ("--add-columns",)
+        if not (named or command == "append") or run(command, "work.qres", *options,
+                                                     *remedy):
             return "refused", refusal
+    if name == "append, grown log" and not refusal:
+        run("decompress", "-qf", "work.qres", "-o", "work.csv")
+        if not filecmp.cmp("work.csv", "new.csv", shallow=False):
+            return "wrong", "the log is not restored byte for byte"
     got = read("work.qres")
     if "--replace" in options:  # in an unsorted table, the new rows may go elsewhere
         got, expected = (one.sort_values(list(one.columns)) for one in (got, expected))
@@ -120,7 +127,7 @@ def main() -> int:
     sys.argv[1] = str(pathlib.Path(sys.argv[1]).resolve())
     paths = sorted(path.resolve() for directory in sys.argv[2:]
                    for path in pathlib.Path(directory).rglob("*")
-                   if path.suffix in SUFFIXES)
+                   if path.name.endswith(SUFFIXES))
     counts: dict[str, collections.Counter[str]] = collections.defaultdict(
         collections.Counter)
     with tempfile.TemporaryDirectory() as directory:
@@ -139,7 +146,7 @@ def main() -> int:
                 if "no timestamp column" not in str(error):
                     print(f"{path.name}: not examined further: {error}")
     outcomes = ("right", "option", "refused", "wrong")
-    print("\n| Change | Right | Right with --time | Refused | Wrong |")
+    print("\n| Change | Right | Right with an option | Refused | Wrong |")
     print("|---|--:|--:|--:|--:|")
     for name, found in counts.items():
         print(f"| {name} | " + " | ".join(str(found[one]) for one in outcomes) + " |")

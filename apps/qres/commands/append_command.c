@@ -290,6 +290,15 @@ static int skip_repeats(struct appending *task, struct pack_counts *counts,
     if (task->rows.is_converted || task->joined != NULL) {
         hints.encoding = NULL;
     }
+    if (task->joined != NULL) { /* its size is only an estimate */
+        struct input joined = task->in;
+
+        input_seek(&joined, 0);
+        output_close(&task->staged);
+        RETURN_IF_ERROR(output_keep(&task->staged, &joined, &task->in, fault));
+        task->text = task->in;
+        task->in = borrow_input(&task->text, joined.name);
+    }
     if (task->job.tail.source.kind == SOURCE_CSV &&
         task->job.tail.source.rewrite == NULL) {
         hints.header = "none";

@@ -6,7 +6,8 @@
 #ifndef QRES_HOST_MERGE_INPUT_H
 #define QRES_HOST_MERGE_INPUT_H
 
-#include "file_dataset_private.h"
+#include "file_dataset.h"
+#include "row_queue.h"
 
 struct merge_row;
 
@@ -116,7 +117,7 @@ int merge_restore_text(const struct qres_file *file, struct output *scratch,
 /* Its last line, if that has no line ending. Returns 0 or QRES_E_MEMORY. */
 int merge_read_open_line(const struct qres_file *file,
                          struct qres_buffer *line);
-/* Like merge_restore_text, for an export without the `omitted` fields, in UTF-8. */
+/* Like merge_restore_text, in UTF-8 and without the `omitted` fields. */
 int merge_export_text(const struct qres_file *file,
                       const struct u32_array *omitted, enum qres_form form,
                       struct output *scratch, struct fault *fault);

@@ -292,7 +292,7 @@ static int spool_restored(struct text_spool *spool, struct qres_cell text,
                : spool_exported(spool, spool->utf8.data, spool->utf8.size);
 }
 
-/* Whether the line is the old open one, and an append cannot give it its end. */
+/* Whether it is the old open line, with an end that an append cannot add. */
 static bool completes_open_line(const struct repeat_filter *filter,
                                 struct qres_cell line, size_t ending_size) {
     const struct qres_buffer *old = &filter->open[0];
@@ -453,12 +453,9 @@ int merge_omit_repeats(const struct qres_file *target,
                        const struct qres_file *input,
                        const struct append_repeats *repeats,
                        struct output *scratch, struct fault *fault) {
-    struct repeat_filter filter = {
-        .repeats = repeats,
-        .other_lines = source_is_json_array(&input->printer.source)
-                           ? 0
-                           : repeats->other_lines,
-        .lines_left = input->info.row_count};
+    struct repeat_filter filter = {.repeats = repeats,
+                                   .other_lines = repeats->other_lines,
+                                   .lines_left = input->info.row_count};
     struct text_spool spool = {
         .scratch = scratch, .fault = fault, .filter = &filter};
     int result = merge_read_open_line(target, &filter.open[0]);
@@ -466,7 +463,9 @@ int merge_omit_repeats(const struct qres_file *target,
     if (result == QRES_OK) {
         result = merge_read_open_line(input, &filter.open[1]);
     }
-    if (result == QRES_OK && input->printer.source.kind == SOURCE_CSV) {
+    /* The brackets of a JSON array are stored with its first and last rows. */
+    if (result == QRES_OK && input->printer.source.kind == SOURCE_CSV &&
+        !source_is_json_array(&input->printer.source)) {
         result = spool_text_table(&spool, input);
     }
     close_text_spool(&spool);

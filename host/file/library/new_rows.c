@@ -158,6 +158,13 @@ static int match_new_names(struct row_converter *converter) {
             converter->fields[converter->columns[i]] = i;
         }
     }
+    /* A delimiter at the end of each line is no column. */
+    converter->is_dropped[count - 1] |=
+        converter->rows->needs_layout && is_text_table(input) &&
+        converter->columns[count - 1] == COLUMN_NONE &&
+        written_name(input, count - 1).size == 0 &&
+        file_meanings_of(&input->printer.meanings, count - 1)->kind ==
+            QRES_MEANING_EMPTY;
     if (index != COLUMN_NONE && converter->columns[index] == COLUMN_NONE) {
         converter->is_dropped[index] = true;
     }
@@ -268,7 +275,7 @@ static bool may_share_dates(const struct time_key *a,
 
 /*
  * Dates keep the target's order unless one is impossible in it, because months
- * look like days in the other order. Returns false if they can stay as they are.
+ * look like days in the other order. Returns false if they can stay as is.
  */
 static bool adopt_date_order(struct time_columns *own,
                              const struct time_columns *stored) {
@@ -593,8 +600,8 @@ static int end_new_line(struct row_converter *converter) {
                : QRES_OK;
 }
 
-static int convert_batch(struct row_converter *converter,
-                         const struct qres_rows *rows) {
+static int convert_new_batch(struct row_converter *converter,
+                             const struct qres_rows *rows) {
     for (uint64_t row = 0; row < rows->batch.row_count; row++) {
         for (size_t i = 0; i < converter->times.count; i++) {
             RETURN_IF_ERROR(
@@ -625,7 +632,7 @@ static int convert_all_rows(struct row_converter *converter) {
             fault = rows->fault;
             break;
         }
-        result = convert_batch(converter, rows);
+        result = convert_new_batch(converter, rows);
     }
     qres_rows_close(rows);
     if (result == QRES_OK && !is_trial) {
@@ -673,6 +680,12 @@ static struct qres_cell choose_name(const struct row_converter *converter,
         converter->is_dropped[at->field] || name.size == 0) {
         return name;
     }
+    if (converter->rows->needs_layout &&
+        !column_names_match(name, written_name(converter->input, at->field),
+                            NAMES_IGNORE_BLANKS) &&
+        qres_cell_is(name, target->fields[at->column].name)) {
+        return name; /* it differs in case */
+    }
     /* Equal names are matched in their order, so none may be absent. */
     return !qres_cell_is(name, target->fields[at->column].name) &&
                    at == &converter->layout.items[at->column]
@@ -714,8 +727,11 @@ static int write_new_head(struct row_converter *converter) {
 static bool has_other_layout(const struct row_converter *converter) {
     const struct qres_file *input = converter->input;
     const struct qres_file *target = converter->target;
-    bool is_moved = !source_is_delimited(&input->printer.source) ||
-                    files_text_delimiter(input) != files_text_delimiter(target);
+    bool is_moved =
+        !source_is_delimited(&input->printer.source) ||
+        input->printer.spelled.how.swaps > target->printer.spelled.how.swaps ||
+        converter->layout.count < input->info.field_count ||
+        files_text_delimiter(input) != files_text_delimiter(target);
     bool has_new_columns = false;
 
     for (size_t i = 0; i < converter->layout.count; i++) {
@@ -726,7 +742,11 @@ static bool has_other_layout(const struct row_converter *converter) {
                             written_name(input, at->field))) {
             return true;
         }
-        is_moved |= at->field != i;
+        is_moved |=
+            at->field != i ||
+            (at->column != COLUMN_NONE && input->fields[i].unit != NULL &&
+             target->fields[at->column].unit == NULL &&
+             unit_of_cells(input, at->field) == 0);
         has_new_columns |= at->column == COLUMN_NONE;
     }
     /* A table with several header rows matches the names itself. */

@@ -65,13 +65,13 @@ bool new_cells_time(const struct qres_file *target, const struct time_key *key,
 
 #define NEW_NUMBER_SIZE (2 * QRES_SHAPE_CELL_MAX)
 
-/* The decimal mark of a column, which may be COLUMN_NONE; 0 if none is shown. */
+/* The decimal mark of a column, which may be COLUMN_NONE; 0 if it is open. */
 uint8_t new_cells_mark(const struct qres_file *target, uint32_t column);
 /* Writes a number of JSON with the mark and the unit of such a column. */
 struct qres_cell new_cells_number(const struct qres_file *target,
                                   uint32_t column, const char *digits,
                                   char out[NEW_NUMBER_SIZE]);
-/* Writes "1 days 02:00:00" of pandas as 26:00:00; other cells are unchanged. */
+/* Writes "1 days 02:00:00" of pandas as 26:00:00; other cells stay. */
 struct qres_cell new_cells_duration(const struct qres_file *target,
                                     uint32_t column, struct qres_cell cell,
                                     char out[NEW_NUMBER_SIZE]);
