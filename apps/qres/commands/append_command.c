@@ -13,6 +13,7 @@
 #include "file_dataset.h"
 #include "file_wal.h"
 #include "files_row_time.h"
+#include "files_rows.h"
 #include "joining.h"
 #include "merge_command.h"
 #include "new_rows.h"
@@ -317,6 +318,12 @@ static int skip_repeats(struct appending *task, struct pack_counts *counts,
         return QRES_E_STATE;
     }
     RETURN_IF_ERROR(result < 0 ? result : QRES_OK);
+    /* Without its delimiter, a text must have rows below the skipped lines. */
+    if (task->repeats.rows.count == task->repeats.row_count &&
+        task->job.head.choice.skip != 0) {
+        task->job.head.choice.separator =
+            (uint8_t)files_text_delimiter(task->target);
+    }
     RETURN_IF_ERROR(restart_job(task, task->job.head.choice, fault));
     return add_rows(task, task->blamed, counts, fault);
 }

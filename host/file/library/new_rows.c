@@ -616,10 +616,43 @@ static int convert_new_batch(struct row_converter *converter,
     return QRES_OK;
 }
 
+/* The input's preamble is dropped, so it must not contain rows. */
+static int protect_preamble(struct row_converter *converter,
+                            const struct qres_rows *rows) {
+    const struct qres_file *input = converter->input;
+    const struct qres_dialect *own = &input->printer.table.dialect;
+    struct qres_dialect stored = converter->target->printer.table.dialect;
+    struct qres_buffer *first = &converter->line;
+    uint32_t line;
+
+    if (!is_text_table(input) || !is_text_table(converter->target) ||
+        !input->is_converted || input->hints.header != NULL ||
+        input->hints.skip != 0) {
+        return QRES_OK;
+    }
+    for (uint32_t i = 0; i < input->info.field_count; i++) {
+        struct qres_cell cell = cell_at(rows, i, 0);
+
+        RETURN_IF_ERROR(qres_buffer_put(first, &own->separator, i != 0));
+        RETURN_IF_ERROR(qres_buffer_put(first, cell.text, cell.size));
+    }
+    RETURN_IF_ERROR(qres_buffer_put(first, "\n", 1));
+    stored.separator = own->separator;
+    line = qres_dialect_find_row(&stored, own, qres_buffer_view(first));
+    first->size = 0;
+    return line == 0 ? QRES_OK
+                     : fault_set(converter->fault, QRES_E_DATA,
+                                 "line %u may be a row or part of a preamble; "
+                                 "move rows below the header row, or use "
+                                 "--header or --skip to drop a preamble",
+                                 (unsigned)line);
+}
+
 /* Malformed rows and unreadable cells are errors only in the second pass. */
 static int convert_all_rows(struct row_converter *converter) {
     const struct qres_selection all = {.as = QRES_AS_TEXT};
     bool is_trial = !converter->rows->is_converted;
+    bool protects = !is_trial;
     struct qres_rows *rows = NULL;
     struct fault fault = {0};
     int result = QRES_OK;
@@ -632,7 +665,10 @@ static int convert_all_rows(struct row_converter *converter) {
             fault = rows->fault;
             break;
         }
-        result = convert_new_batch(converter, rows);
+        result = protects ? protect_preamble(converter, rows) : QRES_OK;
+        result =
+            result == QRES_OK ? convert_new_batch(converter, rows) : result;
+        protects = false;
     }
     qres_rows_close(rows);
     if (result == QRES_OK && !is_trial) {
