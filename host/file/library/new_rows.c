@@ -47,6 +47,7 @@ struct row_converter {
     ARRAY(struct new_column) layout;
     ARRAY(struct time_job) times;
     struct qres_cell time_cells[QRES_COLUMNS_MAX]; /* of a row, by column */
+    struct time_key required; /* each row must fit it; or no columns */
     struct qres_buffer line;
     bool differs;
 };
@@ -364,6 +365,10 @@ static int plan_row_time(struct row_converter *converter) {
     if (!has_wanted && !is_regrouped && !converter->rows->may_lack_time) {
         return refuse_timeless(converter, &stored.key);
     }
+    if (is_text_table(converter->target) && !converter->rows->may_lack_time &&
+        has_date_and_clock(&stored.key) && stored.other.count == 0) {
+        converter->required = stored.key;
+    }
     /* Otherwise plan_times converts each column by itself. */
     if (!is_regrouped &&
         (!is_text_table(converter->target) ||
@@ -458,6 +463,35 @@ static int convert_time(struct row_converter *converter, struct time_job *job,
         converter->time_cells[job->to.columns[i]] = result[i];
     }
     return QRES_OK;
+}
+
+/* Many such rows would make the column text, which hides them from checks. */
+static int check_row_time(struct row_converter *converter,
+                          const struct qres_rows *rows, uint64_t row) {
+    const struct time_key *key = &converter->required;
+    struct qres_cell cells[TIME_COLUMNS_MAX] = {{0}};
+    struct qres_moment moment;
+
+    for (uint32_t i = 0; i < key->count; i++) {
+        uint32_t column = key->columns[i];
+
+        cells[i] =
+            converter->is_time[column]
+                ? converter->time_cells[column]
+                : time_cell_trim(cell_at(rows, converter->fields[column], row));
+    }
+    if (key->count == 0 ||
+        time_cells_read(key->format, cells, key->count, false, &moment,
+                        &(uint64_t){0}) != TIME_OTHER) {
+        return QRES_OK;
+    }
+    return fault_set(converter->fault, QRES_E_DATA,
+                     "new rows have no timestamp in the format of column "
+                     "\"%.40s\", as in \"%.*s\"; correct them, or specify "
+                     "--time-format",
+                     converter->target->fields[key->columns[0]].name,
+                     cells[0].size < 40 ? (int)cells[0].size : 40,
+                     (const char *)cells[0].text);
 }
 
 /* ---- other cells -------------------------------------------------------- */
@@ -607,6 +641,7 @@ static int convert_new_batch(struct row_converter *converter,
             RETURN_IF_ERROR(
                 convert_time(converter, &converter->times.items[i], rows, row));
         }
+        RETURN_IF_ERROR(check_row_time(converter, rows, row));
         for (size_t i = 0; i < converter->layout.count; i++) {
             RETURN_IF_ERROR(convert_new_cell(
                 converter, &converter->layout.items[i], rows, row));
