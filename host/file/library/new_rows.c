@@ -16,7 +16,6 @@
 #include "files_rows.h"
 #include "number_text.h"
 
-#define START_SIZE ((size_t)1 << 14) /* of an input, to see its dialect */
 #define ISO_FORMAT "%Y-%m-%d %H:%M:%S"
 
 /* A column of the converted text. */
@@ -469,6 +468,7 @@ static int convert_time(struct row_converter *converter, struct time_job *job,
 static int check_row_time(struct row_converter *converter,
                           const struct qres_rows *rows, uint64_t row) {
     const struct time_key *key = &converter->required;
+    char texts[TIME_COLUMNS_MAX][NEW_NUMBER_SIZE];
     struct qres_cell cells[TIME_COLUMNS_MAX] = {{0}};
     struct qres_moment moment;
 
@@ -479,6 +479,8 @@ static int check_row_time(struct row_converter *converter,
             converter->is_time[column]
                 ? converter->time_cells[column]
                 : time_cell_trim(cell_at(rows, converter->fields[column], row));
+        cells[i] =
+            new_cells_duration(converter->target, column, cells[i], texts[i]);
     }
     if (key->count == 0 ||
         time_cells_read(key->format, cells, key->count, false, &moment,
@@ -918,76 +920,6 @@ int new_rows_convert(struct new_rows *rows, struct fault *fault) {
     qres_buffer_free(&converter->line);
     free(converter);
     return fault_code(fault, result);
-}
-
-/* ---- inputs ------------------------------------------------------------- */
-
-static int64_t read_new_rows(void *context, uint64_t offset, void *out,
-                             size_t size) {
-    const struct input *in = context;
-    uint64_t left = offset < in->size ? in->size - offset : 0;
-    size_t got;
-
-    return input_read_at(in, offset, out, left < size ? (size_t)left : size,
-                         &got, &(struct fault){0}) == QRES_OK
-               ? (int64_t)got
-               : -1;
-}
-
-struct qres_file *new_rows_open(const struct input *in,
-                                const struct qres_options *options,
-                                struct fault *fault) {
-    struct qres_options own = *options;
-
-    own.read = read_new_rows;
-    own.context = (void *)(uintptr_t)in;
-    own.size = in->size;
-    return files_open(in->name, &own, fault);
-}
-
-static struct qres_file *open_start(const struct input *in,
-                                    const struct qres_options *options,
-                                    uint8_t start[START_SIZE],
-                                    struct fault *fault) {
-    struct qres_options own = *options;
-    size_t size = 0;
-
-    (void)input_read_at(in, 0, start, START_SIZE, &size, fault);
-    while (in->size > START_SIZE && size != 0 && start[size - 1] != '\n') {
-        size--;
-    }
-    own.bytes = start;
-    own.size = size;
-    return files_open(in->name, &own, fault);
-}
-
-/* Whether the first lines of a text can be stored as they are. */
-static bool starts_alike(const struct new_rows *rows, const struct input *in,
-                         const struct qres_options *options) {
-    struct new_rows trial = *rows;
-    struct fault fault = {0};
-    uint8_t start[START_SIZE];
-    bool is_alike;
-
-    trial.input = open_start(in, options, start, &fault);
-    is_alike = fault.result == QRES_OK &&
-               new_rows_convert(&trial, &fault) == QRES_OK &&
-               trial.places.count != 0 && !trial.is_converted;
-    new_rows_close(&trial);
-    return is_alike;
-}
-
-int new_rows_read(struct new_rows *rows, const struct input *in,
-                  const struct qres_options *options, bool reads_all,
-                  struct fault *fault) {
-    struct fault unread = {0};
-
-    if (!reads_all && in->size > START_SIZE &&
-        starts_alike(rows, in, options)) {
-        return QRES_OK;
-    }
-    rows->input = new_rows_open(in, options, &unread);
-    return unread.result == QRES_OK ? new_rows_convert(rows, fault) : QRES_OK;
 }
 
 void new_rows_close(struct new_rows *rows) {
