@@ -304,7 +304,7 @@ static int skip_repeats(struct appending *task, struct pack_counts *counts,
         hints.skip = task->job.head.follow.lines;
     }
     text = new_rows_open(&task->in, &(struct qres_options){.hints = &hints},
-                         fault);
+                         true, fault);
     result = fault->result == QRES_OK ? files_know(text, fault) : fault->result;
     if (result == QRES_OK) {
         result = merge_omit_repeats(task->target, text, &task->repeats,

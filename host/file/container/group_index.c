@@ -183,8 +183,8 @@ static int fill_gaps(struct group_index *index, const struct input *in,
     return result;
 }
 
-static void count_rows(struct group_index *index) {
-    for (size_t i = 0; i < index->places.count; i++) {
+static void count_rows(struct group_index *index, size_t first) {
+    for (size_t i = first; i < index->places.count; i++) {
         index->places.items[i].first_row = index->rows;
         index->rows += index->places.items[i].group.row_count;
     }
@@ -292,7 +292,16 @@ int group_index_read(struct group_index *index, const struct input *in,
             index->end != in->size &&
             (has_end || chunk_group_behind(in, index->end, fault));
     }
-    count_rows(index);
+    count_rows(index, 0);
+    return result;
+}
+
+int group_index_extend(struct group_index *index, const struct input *in,
+                       struct fault *fault) {
+    size_t known = index->places.count;
+    int result = walk_heads(index, in, in->size, fault);
+
+    count_rows(index, known);
     return result;
 }
 

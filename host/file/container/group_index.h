@@ -56,6 +56,9 @@ int group_index_read(struct group_index *index, const struct input *in,
  */
 int group_index_read_rows(struct group_index *index, const struct input *in,
                           uint64_t from, uint64_t to, struct fault *fault);
+/* Adds the chunks that were appended since the index was read. */
+int group_index_extend(struct group_index *index, const struct input *in,
+                       struct fault *fault);
 void group_index_free(struct group_index *index);
 
 #endif

@@ -17,8 +17,8 @@ static int adopt_schema(struct table_groups *groups, struct fault *fault) {
                              : result;
 }
 
-int table_groups_open(struct table_groups *groups, const struct input *in,
-                      const struct qres_prior *prior, struct fault *fault) {
+int table_groups_start(struct table_groups *groups, const struct input *in,
+                       const struct qres_prior *prior, struct fault *fault) {
     struct source_format source = {0};
 
     memset(groups, 0, sizeof *groups);
@@ -32,6 +32,12 @@ int table_groups_open(struct table_groups *groups, const struct input *in,
     }
     RETURN_IF_ERROR(adopt_schema(groups, fault));
     groups->column_count = groups->table.dialect.columns;
+    return QRES_OK;
+}
+
+int table_groups_open(struct table_groups *groups, const struct input *in,
+                      const struct qres_prior *prior, struct fault *fault) {
+    RETURN_IF_ERROR(table_groups_start(groups, in, prior, fault));
     return group_index_read(&groups->index, &groups->in, GROUP_INDEX_NO_COLUMN,
                             fault);
 }

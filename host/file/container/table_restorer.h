@@ -96,6 +96,9 @@ struct table_groups {
 /* A file made from a table, else QRES_E_ARG. */
 int table_groups_open(struct table_groups *groups, const struct input *in,
                       const struct qres_prior *prior, struct fault *fault);
+/* The same, but `index` is left to a caller who has read it already. */
+int table_groups_start(struct table_groups *groups, const struct input *in,
+                       const struct qres_prior *prior, struct fault *fault);
 /* Presents a first row group that is not in a file yet. Needs no closing. */
 void table_groups_borrow(struct table_groups *groups,
                          const struct qres_dialect *dialect,

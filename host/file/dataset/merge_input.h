@@ -1,7 +1,7 @@
 /*
  * merge_input.h: how a merge reads its inputs and their timestamps.
  *
- * Module: file/dataset, and private to it. Spec: spec/inference.md 10.
+ * Module: file/dataset. Private to this module. Spec: spec/inference.md 10.
  */
 #ifndef QRES_HOST_MERGE_INPUT_H
 #define QRES_HOST_MERGE_INPUT_H

@@ -1,7 +1,7 @@
 /*
  * merge_journal.h: previous versions of files, and changes to several files.
  *
- * Module: file/dataset, and private to it. Spec: spec/undo.md.
+ * Module: file/dataset. Private to this module. Spec: spec/undo.md.
  */
 #ifndef QRES_HOST_MERGE_JOURNAL_H
 #define QRES_HOST_MERGE_JOURNAL_H

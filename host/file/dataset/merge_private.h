@@ -1,7 +1,7 @@
 /*
  * merge_private.h: the state and the steps of a merge.
  *
- * Module: file/dataset, and private to it.
+ * Module: file/dataset. Private to this module.
  */
 #ifndef QRES_HOST_MERGE_PRIVATE_H
 #define QRES_HOST_MERGE_PRIVATE_H

@@ -1,7 +1,7 @@
 /*
  * merge_routes_private.h: assigns new rows to the files of a directory.
  *
- * Module: file/dataset, and private to it. Spec: spec/inference.md 10.4.
+ * Module: file/dataset. Private to this module. Spec: spec/inference.md 10.4.
  */
 #ifndef QRES_HOST_MERGE_ROUTES_PRIVATE_H
 #define QRES_HOST_MERGE_ROUTES_PRIVATE_H

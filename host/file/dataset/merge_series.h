@@ -1,8 +1,8 @@
 /*
  * merge_series.h: the series that a merge names, and so may remove rows from.
  *
- * Module: file/dataset, and private to it. Spec: spec/inference.md 10.2. A
- * series is the rows with equal partition keys and key columns. The first are
+ * Module: file/dataset. Private to this module. Spec: spec/inference.md 10.2.
+ * A series is the rows with equal partition keys and key columns. The first are
  * given here as a number `partition`, and the second as a sum of hashes.
  */
 #ifndef QRES_HOST_MERGE_SERIES_H

@@ -155,13 +155,17 @@ static int append_to_stage(struct merge_stage *stage, struct merge_job *merge,
 static int append_all_inputs(struct merge_stage *stage,
                              struct merge_job *merge) {
     int result = row_queue_scratch(&stage->scratch, &merge->fault);
+    struct group_index known = {0};
 
     stage->first = stage->table;
     for (size_t i = 1; result == QRES_OK && i < merge->input_count; i++) {
-        struct staged_append step = {.restored = {.fd = -1},
+        struct staged_append step = {.job = {.index = known},
+                                     .restored = {.fd = -1},
                                      .text = {.fd = -1}};
 
         result = append_to_stage(stage, merge, &step, i);
+        known = step.job.index;
+        step.job.index = (struct group_index){0};
         append_job_close(&step.job);
         if (step.restored.fd < 0) {
             input_close(&step.text);
@@ -169,6 +173,7 @@ static int append_all_inputs(struct merge_stage *stage,
         output_close(&step.restored);
         qres_file_close(step.file);
     }
+    group_index_free(&known);
     return result;
 }
 
@@ -416,8 +421,9 @@ static int stage_finished_lines(struct merge_stage *stage,
     RETURN_IF_ERROR(
         output_reread(&stage->scratch, &stage->first, &merge->fault));
     stage->first.size -= size;
-    stage->shortened = new_rows_open(
-        &stage->first, &(struct qres_options){.hints = &hints}, &merge->fault);
+    stage->shortened =
+        new_rows_open(&stage->first, &(struct qres_options){.hints = &hints},
+                      false, &merge->fault);
     RETURN_IF_ERROR(merge->fault.result);
     stage->table = stage->shortened->qres;
     merge->inputs[0].row_count -= size != 0;

@@ -20,14 +20,14 @@ static int64_t read_new_rows(void *context, uint64_t offset, void *out,
 }
 
 struct qres_file *new_rows_open(const struct input *in,
-                                const struct qres_options *options,
+                                const struct qres_options *options, bool is_new,
                                 struct fault *fault) {
     struct qres_options own = *options;
 
     own.read = read_new_rows;
     own.context = (void *)(uintptr_t)in;
     own.size = in->size;
-    return files_open(in->name, &own, fault);
+    return (is_new ? files_open_new_rows : files_open)(in->name, &own, fault);
 }
 
 static struct qres_file *open_start(const struct input *in,
@@ -71,6 +71,6 @@ int new_rows_read(struct new_rows *rows, const struct input *in,
         starts_alike(rows, in, options)) {
         return QRES_OK;
     }
-    rows->input = new_rows_open(in, options, &unread);
+    rows->input = new_rows_open(in, options, true, &unread);
     return unread.result == QRES_OK ? new_rows_convert(rows, fault) : QRES_OK;
 }

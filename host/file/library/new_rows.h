@@ -41,9 +41,12 @@ int new_rows_convert(struct new_rows *rows, struct fault *fault);
 int new_rows_read(struct new_rows *rows, const struct input *in,
                   const struct qres_options *options, bool reads_all,
                   struct fault *fault);
-/* Like files_open, for a seekable input that outlives the file. */
+/*
+ * Like files_open, or files_open_new_rows if `is_new`, for a seekable input
+ * that outlives the file.
+ */
 struct qres_file *new_rows_open(const struct input *in,
-                                const struct qres_options *options,
+                                const struct qres_options *options, bool is_new,
                                 struct fault *fault);
 /* Also closes `input`. */
 void new_rows_close(struct new_rows *rows);

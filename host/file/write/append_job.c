@@ -214,8 +214,10 @@ int append_job_open(struct append_job *job, struct input *file,
         result = magic_read(file, &job->format, fault);
     }
     if (result == QRES_OK) {
-        result =
-            group_index_read(&job->index, file, GROUP_INDEX_NO_COLUMN, fault);
+        result = job->index.end != 0
+                     ? group_index_extend(&job->index, file, fault)
+                     : group_index_read(&job->index, file,
+                                        GROUP_INDEX_NO_COLUMN, fault);
     }
     if (result == QRES_OK && job->index.is_damaged) {
         result = fault_at(
@@ -230,6 +232,7 @@ int append_job_open(struct append_job *job, struct input *file,
         result = append_encoding_open(job, fault);
     }
     job->tail.file = file;
+    job->tail.index = &job->index;
     job->tail.schema = &job->reader.schema;
     job->tail.offset = job->index.end;
     job->tail.index_offset = job->index.index_offset;

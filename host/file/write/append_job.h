@@ -28,8 +28,8 @@ struct typed_retry;
 
 /* A file to which rows are to be added; zeroed before it is opened. */
 struct append_job {
-    struct table_head head; /* its `choice` is the caller's */
-    struct group_index index;
+    struct table_head head;   /* its `choice` is the caller's */
+    struct group_index index; /* may be that of an earlier append to the file */
     struct file_reader reader; /* its schema is the last one */
     struct tail tail;
     struct table_encoding stored; /* of the existing text */

@@ -82,8 +82,9 @@ static int sample_file(struct number_guard *guard, const struct pack_job *job) {
     struct fault ignored = {0};
     struct table_groups groups;
     int result =
-        table_groups_open(&groups, job->tail->file, &job->prior, &ignored);
+        table_groups_start(&groups, job->tail->file, &job->prior, &ignored);
 
+    groups.index = *job->tail->index; /* borrowed */
     if (result == QRES_OK) {
         guard->old.marks.known =
             table_dialect_at(&groups.in, groups.index.dialect_offset).mark;
@@ -92,6 +93,7 @@ static int sample_file(struct number_guard *guard, const struct pack_job *job) {
     if (result == QRES_OK && job->dialect.ask != NULL) {
         pin_dialect(guard, job, &groups);
     }
+    groups.index = (struct group_index){0};
     table_groups_close(&groups);
     return result == QRES_E_MEMORY ? result : QRES_OK;
 }

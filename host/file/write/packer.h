@@ -159,6 +159,7 @@ struct pack_job {
 /* What an append goes on from. */
 struct tail {
     const struct input *file;
+    const struct group_index *index;  /* of that file */
     const struct qres_schema *schema; /* the last in the file */
     struct source_format source;
     uint64_t offset;
