@@ -217,6 +217,7 @@ int output_scratch(struct output *output, struct fault *fault) {
     if (result != QRES_OK) {
         return result;
     }
+    output->is_scratch = true;
     output->fd = platform_open_scratch();
     if (output->fd < 0) {
         return output_blame(fault, "cannot create a temporary file");
@@ -392,7 +393,8 @@ bool output_can_restart(const struct output *output) {
 int output_restart(struct output *output, uint64_t size, struct fault *fault) {
     int result = output->in_memory ? QRES_OK : output_flush(output, fault);
 
-    QRES_ASSERT(output_can_restart(output) && size <= output->size);
+    QRES_ASSERT((output_can_restart(output) || output->is_scratch) &&
+                size <= output->size);
     output->size = size;
     output->sent = size < output->sent ? size : output->sent;
     if (result == QRES_OK && !output->in_memory &&

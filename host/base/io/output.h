@@ -75,6 +75,7 @@ struct output {
     size_t held_size;
     int fd;
     bool in_memory;
+    bool is_scratch;
     bool overwrites;
     bool is_terminal;
     bool is_appending; /* opened by output_append and not yet reverted */

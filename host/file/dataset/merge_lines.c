@@ -206,7 +206,8 @@ static int spool_export(const struct qres_file *file,
     struct text_spool spool = {.scratch = scratch, .fault = fault};
     int result;
 
-    RETURN_IF_ERROR(row_queue_scratch(scratch, fault));
+    RETURN_IF_ERROR(scratch->fd >= 0 ? output_restart(scratch, 0, fault)
+                                     : row_queue_scratch(scratch, fault));
     result =
         qres_file_export(file, selection, form, spool_exported, &spool, NULL);
     return result == QRES_OK ? QRES_OK

@@ -34,7 +34,7 @@ static int choose_text_hints(struct merge_job *merge, struct table_head *head,
 struct staged_append {
     struct append_job job;
     struct qres_file *file;
-    struct output restored; /* its text */
+    struct output *restored; /* its text */
     struct input text;
 };
 
@@ -72,8 +72,8 @@ static int open_appended_text(struct staged_append *step,
         RETURN_IF_ERROR(merge_export_text(
             step->file, omitted,
             source_is_json(&first->source) ? QRES_JSONL : QRES_CSV,
-            &step->restored, fault));
-        return output_reread(&step->restored, &step->text, fault);
+            step->restored, fault));
+        return output_reread(step->restored, &step->text, fault);
     }
     if (!merge->inputs[index].is_stored &&
         merge->inputs[index].converted.size == 0) {
@@ -85,8 +85,8 @@ static int open_appended_text(struct staged_append *step,
     step->job.input.text =
         table_encoding_stored(&step->file->printer.reader.schema);
     step->job.input.text.layer = 0;
-    RETURN_IF_ERROR(merge_restore_text(step->file, &step->restored, fault));
-    return output_reread(&step->restored, &step->text, fault);
+    RETURN_IF_ERROR(merge_restore_text(step->file, step->restored, fault));
+    return output_reread(step->restored, &step->text, fault);
 }
 
 /* The first input, followed by what was appended in the scratch file. */
@@ -155,24 +155,24 @@ static int append_to_stage(struct merge_stage *stage, struct merge_job *merge,
 static int append_all_inputs(struct merge_stage *stage,
                              struct merge_job *merge) {
     int result = row_queue_scratch(&stage->scratch, &merge->fault);
+    struct output restored = {.fd = -1};
     struct group_index known = {0};
 
     stage->first = stage->table;
     for (size_t i = 1; result == QRES_OK && i < merge->input_count; i++) {
-        struct staged_append step = {.job = {.index = known},
-                                     .restored = {.fd = -1},
-                                     .text = {.fd = -1}};
+        struct staged_append step = {
+            .job = {.index = known}, .restored = &restored, .text = {.fd = -1}};
 
         result = append_to_stage(stage, merge, &step, i);
         known = step.job.index;
         step.job.index = (struct group_index){0};
         append_job_close(&step.job);
-        if (step.restored.fd < 0) {
+        if (step.text.fd != restored.fd) {
             input_close(&step.text);
         }
-        output_close(&step.restored);
         qres_file_close(step.file);
     }
+    output_close(&restored);
     group_index_free(&known);
     return result;
 }
