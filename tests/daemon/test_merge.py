@@ -210,10 +210,7 @@ def join_accepts_qres_files(root):
 def errors_change_nothing(root):
     store(root, "a", HEAD + rows(range(500)), "--group 100")
     store(root, "b", "x,y\n1,2\n3,4\n")
-    store(root, "comma", "time;v;w\n" + rows(range(9), "{t};1,5;2\n"))
     store(root, "dates", "day,v\n01/02/2025,1\n01/02/2025,2\n")
-    store(root, "dmy", "day,v\n13/02/2025,1\n14/02/2025,2\n")
-    store(root, "mdy", "day,v\n02/15/2025,1\n02/16/2025,2\n")
     data = bytearray((root / "a.qres").read_bytes())
     (root / "cut.qres").write_bytes(data[:len(data) // 2])
     data[len(data) // 2] ^= 1
@@ -231,18 +228,27 @@ def errors_change_nothing(root):
             ("a.qres -o b.qres", 3, "exists"),
             ("a.qres none.csv", 3, "none.csv"),
             ("a.qres b.csv", 4, "no columns in common"),
-            ("a.qres comma.csv", 4, "decimal comma"),
             ("b.qres --sort", 2, "timestamp column"),
             ("dates.qres --sort", 2, "--time-format"),
-            ("dmy.qres mdy.qres", 4, "order mdy"),
             ("cut.qres", 4, "truncated"),
             ("a.qres cut.qres", 4, "cut.qres"),
             ("bad.qres", 4, "bad.qres"),
             ("a.qres bad.qres", 4, "bad.qres")):
         refused(root, f"merge {line}", status, words)
-    refused(root, "append a.qres comma.csv --add-columns", 4, "decimal comma")
     refused(root, "merge a.qres a.csv", 3, "temporary",
             env=os.environ | {"TMPDIR": str(root / "none")})
+
+
+def new_rows_take_the_formats_of_the_target(root):
+    store(root, "comma", "time;v;w\n" + rows([9], "{t};1,5;2\n"))
+    for line in ("merge a.qres comma.csv", "append a.qres comma.csv --add-columns"):
+        store(root, "a", HEAD + rows(range(9)))
+        qres(root, line)
+        assert records(root)[-1] == {"time": stamp(9), "v": 1.5, "w": 2}, line
+    store(root, "dmy", "day,v\n13/02/2025,1\n14/02/2025,2\n")
+    store(root, "mdy", "day,v\n02/15/2025,1\n02/16/2025,2\n")
+    merge(root, "dmy.qres mdy.qres")
+    assert text(root, "dmy").endswith("14/02/2025,2\n15/02/2025,1\n16/02/2025,2\n")
 
 
 def likely_mistakes_delete_nothing(root):
@@ -256,10 +262,10 @@ def likely_mistakes_delete_nothing(root):
     store(root, "b", HEAD + "2000-01-01T00:00:00,0\n" + rows(range(190, 200)))
     refused(root, "merge a.qres b.csv --replace", 2, "no new row replaces")
     assert merge(root, f"a.qres b.csv --replace --from {stamp(9)}")["rows"] == 20
-    for content in (HEAD, "Zeit,v\n" + rows(range(9))):
+    for content, words in ((HEAD, "no new row"),
+                           ("Zeit,v\n" + rows(range(9)), "lack the timestamp column")):
         (root / "b.csv").write_text(content)
-        refused(root, f"merge a.qres b.csv --replace --from {stamp(0)}", 4,
-                "no new row")
+        refused(root, f"merge a.qres b.csv --replace --from {stamp(0)}", 4, words)
 
 
 def a_deletion_is_named_and_can_be_tried(root):
@@ -296,14 +302,15 @@ def rows_keep_their_times_or_are_refused(root):
         for unit in (1, 1000))
     store(root, "d/s", HEAD + "".join(seconds))
     store(root, "d/ms", HEAD + "".join(milliseconds))
-    for line in ("d -o m.qres", "d/s.qres d/ms.csv", "d/ms.qres d/s.csv --replace"):
-        refused(root, f"merge {line}", 4, "another unit")
-    for line in ("compress --join d/s.csv d/ms.csv -o j.qres",
-                 "append d/ms.qres d/s.csv"):
-        refused(root, line, 4, "mix units")
     store(root, "days", HEAD + "20250613,1\n20250614,2\n20250615,3\n")
-    for words in ("", "--delete --to 2020-01-01"):
-        refused(root, f"merge d/s.qres days.csv {words}", 4, "one format")
+    midnights = [f"{1749772800 + 86400 * i},{i + 1}\n" for i in range(3)]
+    for line, expected in (("merge -f d", milliseconds * 2),
+                           ("merge -f d/s.qres d/ms.csv", seconds * 2),
+                           ("merge -f d/ms.qres d/s.csv --replace", milliseconds),
+                           ("compress -f --join d/s.csv d/ms.csv", seconds * 2),
+                           ("merge -f d/s.qres days.csv", seconds + midnights)):
+        qres(root, f"{line} -o j.qres")
+        assert text(root, "j") == HEAD + "".join(expected), line
     for lines in (seconds + milliseconds[:2], seconds + milliseconds):
         store(root, "m", HEAD + "".join(lines), "--group 20" * (len(lines) < 40))
         refused(root, "merge m.qres --delete --to 2020-01-01", 2, "mix units")
@@ -542,13 +549,17 @@ def an_append_reports_new_row_times(root):
     assert b'instead of "time" (%d/%m/%Y)' in done.stderr, done
 
 
-def an_append_refuses_another_delimiter(root):
-    store(root, "a", HEAD + rows(range(9)))
-    for head, form in (("time;v\n", "{t};{h},5\n"), ("", '"{t}";{h},5\n'),
-                       ("Zeit;Wert\n", "{t};{h},5\n"), ("time\tv\n", "{t}\t{h},5\n")):
-        for count in (1, 50):
-            refused(root, "append a.qres -", 4, "delimited by",
-                    input=(head + rows(range(9, 9 + count), form)).encode())
+def an_append_converts_another_delimiter(root):
+    for count in (1, 50):
+        hours = range(9, 9 + count)
+        for head, form in (("time;v\n", "{t};{h},5\n"), ("", '"{t}";{h},5\n'),
+                           ("time\tv\n", "{t}\t{h},5\n")):
+            store(root, "a", HEAD + rows(range(9)))
+            qres(root, "append a.qres -", input=(head + rows(hours, form)).encode())
+            assert records(root)[9:] == [{"time": stamp(h), "v": h + 0.5} for h in hours]
+        store(root, "a", HEAD + rows(range(9)))
+        refused(root, "append a.qres -", 4, "delimited by",
+                input=("Zeit;Wert\n" + rows(hours, "{t};{h},5\n")).encode())
     qres(root, "append a.qres -", input=rows([9], "{t},a;b;c\n").encode())
     qres(root, "append -f a.qres - --header none", input=b"a|b,1\n")
     assert len(records(root)) == 11
@@ -886,6 +897,7 @@ CASES = (
     an_empty_table_stays_usable,
     join_accepts_qres_files,
     errors_change_nothing,
+    new_rows_take_the_formats_of_the_target,
     likely_mistakes_delete_nothing,
     a_deletion_is_named_and_can_be_tried,
     doubtful_zones_delete_nothing,
@@ -905,7 +917,7 @@ CASES = (
     a_partial_update_erases_nothing,
     inputs_without_rows_are_joined,
     an_append_reports_new_row_times,
-    an_append_refuses_another_delimiter,
+    an_append_converts_another_delimiter,
     a_rewriting_append_continues_an_interrupted_one,
     faults_leave_the_old_or_the_new_typed_file,
     faults_leave_the_old_or_the_new_table,
