@@ -88,9 +88,9 @@ static void a_later_time_column_is_reported(void **state) {
 
 static void invalid_arguments_are_refused(void **state) {
     static const struct qres_merge_plan plans[] = {
-        {.sorts = 2},   {.range_action = 3}, {.partitioning = 3},
-        {.updates = 1}, {.key = "t"},        {.is_dry_run = 2},
-        {.later = {1}}, {.level = "zip"}};
+        {.sorts = 2},    {.range_action = 3}, {.partitioning = 3},
+        {.updates = 1},  {.key = "t"},        {.is_dry_run = 2},
+        {.compacts = 2}, {.level = "zip"}};
     const struct qres_field unnamed = {0};
 
     (void)make_path(state);
