@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""run_corrections.py: measures the CPU time of correcting and deleting rows.
+"""run_corrections.py: measures the CPU time of corrections, deletions and compaction.
 
 Usage: run_corrections.py QRES [--write]. Requires the installed Python package, pandas,
 DuckDB and 1 GB of temporary space. Prints the report; --write also writes it to
 bench/results/corrections.md.
 """
 
+import glob
 import os
 import resource
 import subprocess
@@ -23,6 +24,7 @@ import qres
 
 ROWS = 5_200_000
 SHARE_MAX = 0.05
+GROWTH_MAX = 13
 DAY = ("2024-06-15", "2024-06-16")
 LAYOUTS = (("10min", "M"), ("1min", "D"), ("1min", "M"), ("1min", "Y"))
 PERIOD_NAMES = {"D": "day", "M": "month", "Y": "year"}
@@ -74,6 +76,7 @@ def delete_day(command: str, interval: str, period: str) -> str:
         qres.write(f"{root}/part={key}/a.qres", rows.reset_index(drop=True))
         if key == pandas.Period(DAY[0], period):
             duckdb.from_df(rows).write_parquet("old.parquet")
+    file_count = len(os.listdir(root))
     peer = measure_ms(partial(
         duckdb.sql, f"COPY (FROM 'old.parquet' WHERE time < '{DAY[0]}' "
                     f"OR time >= '{DAY[1]}') TO 'new.parquet'"))
@@ -81,8 +84,63 @@ def delete_day(command: str, interval: str, period: str) -> str:
     if qres.open(root).shape[0] != (table.time.dt.normalize() != DAY[0]).sum():
         raise SystemExit(f"{root}: the deletion did not remove exactly one day")
     ratio = figures.checked(f"the ratio to DuckDB for {root}", own / peer, 1)
-    return (f"| {interval} | {PERIOD_NAMES[period]} | {len(os.listdir(root))} | "
+    return (f"| {interval} | {PERIOD_NAMES[period]} | {file_count} | "
             f"{own:.0f} | {peer:.0f} | {ratio} |")
+
+
+def merge_files(command: str, option: str, count: int) -> float:
+    """Files of 24 rows: one per sensor for --unique, and otherwise one per day."""
+    root = f"{option.lstrip('-')}-{count}"
+    os.makedirs(f"{root}-text")
+    for number in range(count):
+        day, sensor = (0, number) if option == "--unique" else (number, 0)
+        times = pandas.date_range("2023", periods=24, freq="h") + pandas.Timedelta(days=day)
+        make_table(times).assign(sensor=f"s{sensor}").to_csv(
+            f"{root}-text/{number:04}.csv", index=False)
+    run_ms(command, f"compress -q -r {root}-text -o {root}")
+    return run_ms(command, f"merge -q {root} {option}")
+
+
+def grow_files(command: str, option: str) -> str:
+    few, many = (merge_files(command, option, count) for count in (100, 1000))
+    growth = figures.checked(f"the growth of {option}", many / few, GROWTH_MAX)
+    return f"| `{option}` | {few:.0f} | {many:.0f} | {growth} |"
+
+
+def average_day(command: str, interval: str) -> str:
+    """The mean of one column, including the time to open the directory."""
+    table = make_table(
+        pandas.date_range("2023", "2026", freq=interval, inclusive="left"))
+    root, column = f"mean-{interval}", table.columns[1]
+    for suffix in ("text", "parquet"):
+        os.makedirs(f"{root}-{suffix}")
+    for day, rows in table.groupby(table.time.dt.date):
+        duckdb.from_df(rows).write_csv(f"{root}-text/{day}.csv")
+    for month, rows in table.groupby(table.time.dt.to_period("M")):
+        duckdb.from_df(rows).write_parquet(f"{root}-parquet/{month}.parquet")
+    run_ms(command, f"compress -q -r {root}-text -o {root}")
+    expected = table[table.time.dt.normalize() == DAY[0]][column].mean()
+
+    def read_own() -> float:
+        rows = qres.open(root).read([column], start=DAY[0], end=DAY[1])
+        return float(np.mean(rows[column]))
+
+    def read_peer() -> float:
+        return float(duckdb.sql(
+            f"SELECT avg(\"{column}\") FROM '{root}-parquet/*.parquet' "
+            f"WHERE time >= '{DAY[0]}' AND time < '{DAY[1]}'").fetchall()[0][0])
+
+    def measure_mean(read: Callable[[], float]) -> float:
+        if not np.isclose(read(), expected):
+            raise SystemExit(f"{root}: {read.__name__} returned a wrong mean")
+        return measure_ms(read)
+
+    before = measure_mean(read_own)
+    spent = run_ms(command, f"merge -q {root} --compact")
+    after, peer = measure_mean(read_own), measure_mean(read_peer)
+    ratio = figures.checked(f"the ratio to Parquet for {root}", after / peer, 1)
+    return (f"| {interval} | {before:.1f} | {spent:.0f} | {len(glob.glob(f'{root}/*'))} | "
+            f"{after:.1f} | {peer:.1f} | {ratio} |")
 
 
 def report(command: str) -> Iterator[str]:
@@ -112,6 +170,25 @@ rewrite.
 |---|---|---:|---:|---:|---:|"""
     for interval, period in LAYOUTS:
         yield delete_day(command, interval, period)
+    yield """
+## Ten times the files
+
+Each file has 24 rows: a sensor's for `--unique`, and a day's for `--compact`.
+
+| Option | 100 files, ms | 1,000 files, ms | Ratio |
+|---|---:|---:|---:|"""
+    for option in ("--unique", "--compact"):
+        yield grow_files(command, option)
+    yield """
+## A day's mean after compaction
+
+Three years in 1,096 daily files, read in Python. DuckDB queries the same rows in
+36 monthly Parquet files. Both open the directory in each run, and the second run counts.
+
+| Interval | Daily files, ms | Compaction, ms | Files | Compacted, ms | Parquet, ms | Ratio |
+|---|---:|---:|---:|---:|---:|---:|"""
+    for interval in ("10min", "1min"):
+        yield average_day(command, interval)
 
 
 def main() -> None:

@@ -48,12 +48,10 @@ static bool have_same_keys(const char *a, const char *b) {
     return !dataset_next_key(&other);
 }
 
-/* A file that cannot be merged with the version is another table. */
-static bool repeats_version(const struct history_entry *entry, const char *path,
+/* Rows of `path`. A file that cannot be merged with `first` has none. */
+static size_t count_shared_rows(const char *first, const char *path,
                             const char *prior) {
-    char kept[STATE_PATH_SIZE];
-    const char *paths[] = {version_path(kept, entry->path, &entry->version),
-                           path};
+    const char *paths[] = {first, path};
     struct merge_member members[] = {{.path = paths[0]}, {.path = paths[1]}};
     struct merge_member *const listed[] = {&members[0], &members[1]};
     const struct merge_request request = {
@@ -63,13 +61,22 @@ static bool repeats_version(const struct history_entry *entry, const char *path,
         .options = {.prior = prior},
         .share = &(struct merge_share){.members = listed, .is_probe = true}};
     struct merge_job *probe = NULL;
-    bool repeats = merge_open(&probe, &request, NULL) == QRES_OK &&
-                   members[1].duplicates.count != 0;
+    size_t count = merge_open(&probe, &request, NULL) == QRES_OK ?
+                   members[1].duplicates.count : 0;
 
     merge_close(probe);
     ARRAY_FREE(&members[0].duplicates);
     ARRAY_FREE(&members[1].duplicates);
-    return repeats;
+    return count;
+}
+
+/* Rows that it already shares with the current file are not the undo's doing. */
+static bool repeats_version(const struct history_entry *entry, const char *path,
+                            const char *prior) {
+    char kept[STATE_PATH_SIZE];
+
+    return count_shared_rows(version_path(kept, entry->path, &entry->version), path, prior) >
+           count_shared_rows(entry->path, path, prior);
 }
 
 /*
