@@ -5,6 +5,7 @@
  */
 #include "work_list.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -176,7 +177,11 @@ static int visit_work_entry(struct work_list *list, char *path) {
                    : QRES_OK;
     }
     if (platform_lstat(path, &status) != 0) {
-        fail_listing(list, path);
+        /* A merge may have removed a file that is no input anyway. */
+        if (errno != ENOENT || wants_qres ||
+            !path_has_extension(path, ".qres")) {
+            fail_listing(list, path);
+        }
         return QRES_OK;
     }
     entry = dataset_classify(
@@ -234,12 +239,13 @@ static int visit_work_directory(struct work_list *list, const char *directory) {
         refuse_work_path(list, directory, lake);
         return QRES_OK;
     }
+    if (platform_exists(STATE_PATH("%s/" JOURNAL_NAME, directory)) &&
+        !dataset_await_change(STATE_PATH("%s/", directory))) {
+        refuse_work_path(list, directory, JOURNAL_REFUSAL);
+    }
     if (!dir_list_open(&entries, directory)) {
         fail_listing(list, directory);
         return QRES_OK;
-    }
-    if (platform_exists(STATE_PATH("%s/" JOURNAL_NAME, directory))) {
-        refuse_work_path(list, directory, JOURNAL_REFUSAL);
     }
     while (result == QRES_OK && (name = dir_list_next(&entries)) != NULL) {
         char *path = join_work_path(directory, name);

@@ -276,8 +276,67 @@ def a_corrected_file_stays_up_to_date(root):
         assert qres(root, daily).stderr.count(b"up to date") >= 3
         qres(root, f"{daily} -f")
         assert files(root, path) == before and len(table(root, path)) == 62
-        put(root, "in/2.csv", HEAD + rows(range(48, 80)))
+        put(root, "in/2.csv", HEAD + rows(range(47, 80)))
         refused(root, f"{daily} -f", 3, "its input has changed since")
+
+
+def hours(root, path):
+    return [int(row["v"]) for row in table(root, path)]
+
+
+def a_grown_source_brings_no_removed_row_back(root):
+    whole = HEAD + rows(range(24, 60))
+    edge = len(HEAD + rows(day(1)))
+    for case, (compacts, size) in enumerate(
+            (compacts, size) for compacts in (False, True)
+            for size in (edge, edge - 1, edge + 7, edge + 22)):
+        path = f"in{case}"
+        target = f"{path}/0--1.qres" if compacts else f"{path}/1.qres"
+        put(root, f"{path}/0.csv", HEAD + rows(day(0)))
+        put(root, f"{path}/1.csv", whole[:size])
+        qres(root, f"compress -r {path}")
+        merge(root, f"{path} --delete {span(20, 30)}")
+        if compacts:
+            merge(root, f"{path} --compact")
+        for end in 50, 60:
+            put(root, f"{path}/1.csv", HEAD + rows(range(24, end)))
+            refused(root, f"cat {path}", 4, "1.csv")
+            refused(root, f"compress -r -f {path}", 3, "has grown since")
+            for _ in range(2):
+                qres(root, f"append {target} {path}/1.csv")
+                qres(root, f"compress -r {path}")
+                assert hours(root, path) == [*range(20), *range(30, end)], (case, end)
+
+
+def the_daily_compression_keeps_appended_rows(root):
+    archive(root)
+    put(root, "more.csv", HEAD + rows(day(3)))
+    qres(root, "append arc/02.qres more.csv")
+    for line in "--dry-run", "--compact":
+        merge(root, f"arc --compact {line}")
+        for words in "", "-f":
+            qres(root, f"compress -r in -o arc {words}")
+            assert hours(root, "arc") == list(range(96))
+
+
+def a_part_of_a_change_is_undone_on_request(root):
+    archive(root)
+    merge(root, f"arc --delete {span(20, 30)}")
+    put(root, "more.csv", HEAD + rows([80]))
+    qres(root, "append arc/01.qres more.csv")
+    refused(root, "merge arc --undo --force", 4, "would lose newer rows")
+    refused(root, "merge arc/00.qres --undo", 4, "only this part with --force")
+    merge(root, "arc/00.qres --undo --force")
+    assert len(table(root)) == 72 - 6 + 1
+    (root / "arc/01.qres").rename(root / "arc/one.qres")
+    refused(root, "merge arc --undo --force", 4, "removed or renamed")
+
+
+def empty_rows_and_contradictions_remove_nothing(root):
+    archive(root)
+    put(root, "fix.csv", HEAD + f"{stamp(5)},0.25\n,\n\n")
+    assert merge(root, "arc fix.csv --update")["deleted_rows"] == 1
+    refused(root, "merge arc --delete --where v=1.5 --where v=2.5", 2, "one value at")
 
 
 # ---- compaction -------------------------------------------------------------
@@ -331,6 +390,19 @@ def compaction_leaves_other_sensors_and_dialects(root):
     refused(root, "merge d --compact --unique", 2, "no other change")
 
 
+def compacted_files_are_not_made_again(root):
+    for number in range(3):
+        put(root, f"in/{number}.csv", HEAD + rows(day(number)))
+    qres(root, "compress -r in")
+    merge(root, "in --compact")
+    qres(root, "compress -f in/0.csv in/1.csv")
+    (root / "in/0--2.qres").rename(root / "in/june.qres")
+    qres(root, "compress -r in")
+    assert hours(root, "in") == list(range(72))
+    put(root, "in/1.csv", HEAD + rows(day(1), "{t},0.25\n"))
+    refused(root, "cat in", 4, "has changed since it was compacted")
+
+
 def faults_leave_all_or_none_of_a_compaction(root):
     archive(root)
     before = table(root)
@@ -341,6 +413,8 @@ def faults_leave_all_or_none_of_a_compaction(root):
         for run in runs:
             done = run_program("qres", "cat", "--jsonl", "arc", cwd=run.root)
             assert "interrupted" in done.stderr or table(run.root) == before, run
+            done = run_program("qres", "cat", "--jsonl", "--partial", "arc", cwd=run.root)
+            assert done.stdout.count("\n") <= len(before), run
             qres(run.root, "merge arc --delete --to 2000-01-01")
             assert files(run.root) in ([new] if run.status == 0 else [old, new]), run
         qres(root, line)
@@ -396,8 +470,13 @@ CASES = (
     the_undo_of_one_site_does_not_block_another,
     changes_expire_after_seven_days,
     a_corrected_file_stays_up_to_date,
+    a_grown_source_brings_no_removed_row_back,
+    the_daily_compression_keeps_appended_rows,
+    a_part_of_a_change_is_undone_on_request,
+    empty_rows_and_contradictions_remove_nothing,
     compaction_keeps_the_rows_and_can_be_undone,
     compaction_leaves_other_sensors_and_dialects,
+    compacted_files_are_not_made_again,
     faults_leave_all_or_none_of_a_compaction,
     readers_see_all_of_a_change_or_none,
     merges_of_a_directory_wait_for_each_other,

@@ -9,6 +9,7 @@
 
 #include "base_json.h"
 #include "choices.h"
+#include "dataset_sources.h"
 #include "dialect_survey.h"
 #include "file_dataset.h"
 #include "file_wal.h"
@@ -38,8 +39,10 @@ struct appending {
     struct qres_file *target; /* the same, if it is a table; or NULL */
     struct new_rows rows;
     struct append_repeats repeats;
-    struct output fresh; /* the text without these */
-    struct input text;   /* one of these texts */
+    struct source_growth growth;
+    uint64_t skipped_rows; /* for either reason */
+    struct output fresh;   /* the text without them */
+    struct input text;     /* one of these texts */
     struct input in;
     struct output staged; /* the new chunks, until they have been checked */
     struct output out;
@@ -180,7 +183,7 @@ static int open_new_rows(struct appending *task, const char *path,
         task->rows.is_converted ? &task->rows.head : NULL;
 
     task->job.retry = kept->size == 0 ? &task->attempts->retry : NULL;
-    if (task->repeats.rows.count != 0) { /* it has the earlier head */
+    if (task->fresh.name != NULL) { /* it has the earlier head */
         RETURN_IF_ERROR(output_reread(&task->fresh, &task->text, fault));
         task->in = borrow_input(&task->text, path);
         return QRES_OK;
@@ -279,10 +282,47 @@ static int stage_and_check(struct appending *task, struct pack_counts *counts,
                                 fault);
 }
 
+/*
+ * Counts the rows of the input that the file stands for, although a merge may
+ * have corrected or deleted them. An unfinished last one is compared as usual.
+ */
+static int count_known_lines(struct appending *task,
+                             const struct qres_options *reading,
+                             struct fault *fault) {
+    struct input known = task->in;
+    struct qres_file *text;
+    uint8_t edge[2] = {0, '\n'};
+    size_t got = 0;
+
+    known.size = task->growth.known_size;
+    if (task->rows.is_converted || task->joined != NULL) {
+        return fault_set(fault, QRES_E_DATA,
+                         "a merge has changed the columns of its earlier rows; "
+                         "append only the text after byte %" PRIu64
+                         ", below the header row",
+                         known.size);
+    }
+    RETURN_IF_ERROR(input_read_at(&task->in, known.size - 1, edge, sizeof edge,
+                                  &got, fault));
+    text = new_rows_open(&known, reading, false, fault);
+    if (fault->result == QRES_OK && files_know(text, fault) == QRES_OK) {
+        task->repeats.was_line_open = text->info.row_count != 0 &&
+                                      edge[0] != '\n' && edge[1] != '\n' &&
+                                      edge[1] != '\r';
+
+        task->repeats.known_lines =
+            text->info.row_count - task->repeats.was_line_open;
+    }
+    qres_file_close(text);
+    return fault->result;
+}
+
 /* Returns QRES_E_STATE if the last stored line must be removed first. */
 static int skip_repeats(struct appending *task, struct pack_counts *counts,
                         struct fault *fault) {
     struct qres_text_hints hints = {.encoding = task->options->encoding};
+    const struct qres_options reading = {.hints = &hints};
+    uint64_t row_count = counts->rows;
     struct qres_file *text;
     int result;
 
@@ -303,8 +343,10 @@ static int skip_repeats(struct appending *task, struct pack_counts *counts,
         hints.header = "none";
         hints.skip = task->job.head.follow.lines;
     }
-    text = new_rows_open(&task->in, &(struct qres_options){.hints = &hints},
-                         true, fault);
+    RETURN_IF_ERROR(task->growth.known_size != 0
+                        ? count_known_lines(task, &reading, fault)
+                        : QRES_OK);
+    text = new_rows_open(&task->in, &reading, true, fault);
     result = fault->result == QRES_OK ? files_know(text, fault) : fault->result;
     if (result == QRES_OK) {
         result = merge_omit_repeats(task->target, text, &task->repeats,
@@ -317,13 +359,18 @@ static int skip_repeats(struct appending *task, struct pack_counts *counts,
     }
     RETURN_IF_ERROR(result < 0 ? result : QRES_OK);
     /* Without its delimiter, a text must have rows below the skipped lines. */
-    if (task->repeats.rows.count == task->repeats.row_count &&
+    if ((task->repeats.rows.count == task->repeats.row_count ||
+         task->repeats.known_lines == row_count) &&
         task->job.head.choice.skip != 0) {
         task->job.head.choice.separator =
             (uint8_t)files_text_delimiter(task->target);
     }
     RETURN_IF_ERROR(restart_job(task, task->job.head.choice, fault));
-    return add_rows(task, task->blamed, counts, fault);
+    RETURN_IF_ERROR(add_rows(task, task->blamed, counts, fault));
+    task->skipped_rows = task->repeats.known_lines != 0
+                             ? row_count - counts->rows
+                             : task->repeats.rows.count;
+    return QRES_OK;
 }
 
 /* Repeating an append leaves the file as it is. */
@@ -336,7 +383,9 @@ static int write_staged(struct appending *task, uint64_t row_count,
     RETURN_IF_ERROR(output_reread(&task->staged, &chunks, fault));
     RETURN_IF_ERROR(
         output_append(&task->out, task->path, task->job.index.end, fault));
-    if (row_count == 0 && task->repeats.rows.count != 0 &&
+    if (row_count == 0 && task->skipped_rows != 0 &&
+        (task->growth.known_size == 0 ||
+         task->growth.known_size == task->attempts->original.size) &&
         task->job.index.is_complete && task->options->time == NULL &&
         task->options->time_format == NULL) {
         return QRES_OK;
@@ -345,7 +394,7 @@ static int write_staged(struct appending *task, uint64_t row_count,
         RETURN_IF_ERROR(input_read(&chunks, piece, sizeof piece, &got, fault));
         RETURN_IF_ERROR(output_write(&task->out, piece, got, fault));
     } while (got != 0);
-    return QRES_OK;
+    return sources_write(&task->growth.note, &chunks, &task->out, fault);
 }
 
 static int write_new_rows(struct appending *task, struct pack_counts *counts,
@@ -373,7 +422,12 @@ static int write_new_rows(struct appending *task, struct pack_counts *counts,
         (void)stage_and_check(task, counts, fault);
     }
     RETURN_IF_ERROR(fault->result);
-    if (task->repeats.rows.count != 0) {
+    if (task->staged.name != NULL && kind == SOURCE_CSV) {
+        task->growth.head_size = task->target->printer.table.dialect.head.size;
+        RETURN_IF_ERROR(sources_follow(&task->file, &task->attempts->original,
+                                       &task->growth, fault));
+    }
+    if (task->repeats.rows.count != 0 || task->growth.known_size != 0) {
         RETURN_IF_ERROR(skip_repeats(task, counts, fault));
     }
     return task->staged.name != NULL ? write_staged(task, counts->rows, fault)
@@ -385,13 +439,13 @@ static int write_new_rows(struct appending *task, struct pack_counts *counts,
 static void report(const struct appending *task,
                    const struct pack_counts *counts) {
     struct json json = {0};
-    size_t repeated = task->repeats.rows.count;
+    uint64_t repeated = task->skipped_rows;
     char head[TABLE_HEAD_TEXT_SIZE];
     char skipped[64] = "";
 
     if (repeated != 0) {
         (void)snprintf(skipped, sizeof skipped,
-                       "; skipped %zu row%s already stored", repeated,
+                       "; skipped %" PRIu64 " row%s already stored", repeated,
                        repeated == 1 ? "" : "s");
     }
     table_head_describe(&task->job.head, task->in.name, head);
@@ -520,6 +574,7 @@ static const char *try_append(const struct options *options,
     output_close(&task.fresh);
     input_close(&task.in);
     dataset_free_repeats(&task.repeats);
+    qres_buffer_free(&task.growth.note);
     new_rows_close(&task.rows);
     qres_file_close(task.target);
     joined_close(task.joined);

@@ -395,7 +395,7 @@ static enum exit_code for_each(const struct options *options,
         run->plans = plan_history_open();
     }
     dialect_memo_open(&run->dialects);
-    source_memo_open(&run->sources);
+    source_memo_open(&run->sources, options->recursive);
     worst = work_list_run(options, run->command, prepare_task, run_task, run);
     source_memo_close(&run->sources);
     dialect_memo_close(&run->dialects);
@@ -631,10 +631,11 @@ static int choose_reversible_name(struct task *task, const char *suffix,
 
 /*
  * A lossy file cannot be compared with its input, so it is made again, in the
- * dialect of the file `path`. Without `stamp`, it must equal that file.
+ * dialect of the file `path`. It must equal one of the states of a
+ * source record or, without `states`, that file.
  */
 static bool repeats_output(struct task *task, const char *path,
-                           const struct dataset_stamp *stamp) {
+                           const struct dataset_stamp *states) {
     struct input old = {.fd = -1};
     struct dataset_stamp stamps[2];
     struct fault fault = {0};
@@ -643,38 +644,57 @@ static bool repeats_output(struct task *task, const char *path,
 
     output_close(&task->out);
     task->job.pack.dialect = (struct dialect_source){repeat_dialect, &old};
-    is_same = input_open(&old, path, &fault) == QRES_OK && old.can_seek &&
-              output_scratch(&task->out, &fault) == QRES_OK &&
-              pack_task(task, &fault) == QRES_OK &&
-              output_reread(&task->out, &made, &fault) == QRES_OK &&
-              version_stamp(&made, &stamps[0], &fault) == QRES_OK &&
-              version_stamp(&old, &stamps[1], &fault) == QRES_OK &&
-              stamps_equal(stamps[0], stamp != NULL ? *stamp : stamps[1]);
+    is_same =
+        input_open(&old, path, &fault) == QRES_OK && old.can_seek &&
+        output_scratch(&task->out, &fault) == QRES_OK &&
+        pack_task(task, &fault) == QRES_OK &&
+        output_reread(&task->out, &made, &fault) == QRES_OK &&
+        version_stamp(&made, &stamps[0], &fault) == QRES_OK &&
+        version_stamp(&old, &stamps[1], &fault) == QRES_OK &&
+        (states == NULL ? stamps_equal(stamps[0], stamps[1])
+                        : stamps_equal(stamps[0], states[SOURCE_FIRST]) ||
+                              stamps_equal(stamps[0], states[SOURCE_LATEST]));
     input_close(&old);
     output_close(&task->out);
     return is_same;
 }
 
 /*
- * An output that a merge has changed or compacted is never written again, not
- * even with -f, because that would revert the change or double the rows.
+ * An output that has been compacted is never written again, which would double
+ * its rows. Nor does -r, even with -f, revert a merge or an append.
  */
 static int check_changed_output(struct task *task, struct fault *fault) {
+    const struct options *options = task->options;
+    enum dataset_match match = DATASET_DIFFERENT;
     struct source_record source;
-    int found = sources_find(task->sources, task->out_name, &source);
+    int found = 0;
 
-    if (found <= 0) {
-        return fault_code(fault, found);
+    if (options->recursive || task->made_name != NULL) {
+        found = sources_find(task->sources, task->out_name, &source);
     }
-    task->is_current =
-        source.is_text ? sources_match_text(&source, task->path)
-                       : repeats_output(task, source.holder, &source.digest);
+    if (found == 0 && options->recursive &&
+        dataset_extends_source(task->out_name, task->path, options->prior)) {
+        task->is_current = true;
+        return fault_code(fault, QRES_E_EXISTS);
+    }
+    if (found <= 0 || !(options->recursive || source.is_compacted)) {
+        return fault_code(fault, found < 0 ? found : QRES_OK);
+    }
+    if (source.is_text) {
+        match = sources_match_text(source, task->path);
+    } else if (repeats_output(task, source.holder, source.digests)) {
+        match = DATASET_IDENTICAL;
+    }
+    task->is_current = match == DATASET_IDENTICAL;
     fault->is_output = true;
-    return fault_set(fault, QRES_E_EXISTS,
-                     "a merge has %s %.60s, and its input has changed since; "
-                     "add the new rows with `qres append`",
-                     source.is_compacted ? "joined it into" : "changed",
-                     platform_base_name(source.holder));
+    return fault_set(
+        fault, QRES_E_EXISTS, "a merge has %s %.50s, and its input has %s",
+        source.is_compacted ? "joined it into" : "changed",
+        platform_base_name(source.holder),
+        match == DATASET_CONTINUED
+            ? "grown since; add the input to that file with `qres append`"
+            : "changed since; apply the change with `qres merge`, and remove "
+              "the input");
 }
 
 static bool has_storage_options(const struct options *options) {
@@ -724,8 +744,7 @@ static int compress_one(struct task *task, struct fault *fault) {
         job->imported == NULL) {
         RETURN_IF_ERROR(choose_reversible_name(task, pack_suffix(job), fault));
     }
-    RETURN_IF_ERROR(options->recursive ? check_changed_output(task, fault)
-                                       : QRES_OK);
+    RETURN_IF_ERROR(check_changed_output(task, fault));
     result = open_packed(task, fault);
     if (may_be_current(task)) {
         check_existing_output(task);

@@ -48,14 +48,16 @@ def any_timestamps():
 @contextlib.contextmanager
 def rejected(directory, words):
     """Expects an error with these words that leaves the directory as it was."""
-    before = {path: path.read_bytes() for path in directory.iterdir()}
+    def contents():
+        return {path: path.read_bytes() for path in directory.rglob("*") if path.is_file()}
+    before = contents()
     try:
         yield
     except qres.QresError as error:
         assert words in str(error), error
     else:
         raise AssertionError(f"no error about {words}")
-    assert before == {path: path.read_bytes() for path in directory.iterdir()}
+    assert before == contents()
 
 
 def posix_only(requirement):

@@ -124,7 +124,7 @@ def test_a_merge_stores_the_index_for_which_it_keeps_rows(directory):
             None, 1017, 2004, 3099]
     overlap = pd.concat([devices(5, state="off"), devices(1017, 2004)])
     found = merged(write_parts(first, overlap), unique=True)
-    assert list(found["state"]) == ["off", "on", "on"]
+    assert list(found["state"]) == ["off", "off", "on", "on"]
 
 
 @any_timestamps()
@@ -136,11 +136,13 @@ def test_an_update_overwrites_no_row_of_another_index_value(directory):
             (frame.assign(state=list("abc"))[::-1], frame.assign(state=list("abc"))),
             (devices(7, 1017), pd.concat([frame, devices(7)]))):
         paths = write_parts(frame, new)
-        assert "index" not in quiet_warnings("merge", *paths, "--update")
+        with rejected(directory, "tell them apart"):
+            qres.merge(*paths, update=True)
+        assert "index" not in quiet_warnings("merge", *paths, "--key", "index")
         same(read(paths[0]), expected)
 
 
-def test_an_update_corrects_each_copy_of_a_repeated_row(directory):
+def test_an_update_replaces_all_copies_of_a_repeated_row(directory):
     os.chdir(directory)
     frame = hours(4).take([0, 1, 2, 2, 3]).reset_index(drop=True)[1:]
     fix = frame[1:2].assign(v=9.0)
@@ -148,7 +150,7 @@ def test_an_update_corrects_each_copy_of_a_repeated_row(directory):
                       (fix.reset_index(drop=True), ["--unique", "--sort"])):
         paths = write_parts(frame, new)
         assert "index" not in quiet_warnings("merge", *paths, "--update", *more)
-        same(read(paths[0]), frame.assign(v=[0.5, 9.0, 9.0, 1.5]))
+        same(read(paths[0]), frame.drop(index=3).assign(v=[0.5, 9.0, 1.5]))
 
 
 @any_timestamps()
@@ -163,7 +165,8 @@ def test_an_index_that_is_not_a_range_is_data(directory):
     same(merged(write_parts(*parts), update=True).to_pandas(), hours(8)[2:])
     for way in WAYS[:2]:
         for index in [0, 1], [2, 3]:
-            same(way(hours(2), hours(4)[2:].set_axis(index)).to_pandas(), hours(4))
+            found = way(hours(2), hours(4)[2:].set_axis(index)).to_arrow()
+            assert found["index"].to_pylist() == [None, None, *index]
     parts = hours(2), hours(4)[2:].set_axis([2, 2004])
     expected = [None, None, 2, 2004]
     for way in WAYS[:2]:
@@ -409,14 +412,13 @@ def test_a_rewritten_file_is_not_mixed_with_its_statistics(directory):
             write_parts({"v": NOISE + 1, "w": NOISE[::-1]})
         with TestCase().assertRaisesRegex(Exception, "the file has changed"):
             qres.scan_polars(table).collect()
-        current = qres.open(path)["v"].tolist() + [1.0, 2.0] * 20
-        assert pickle.loads(rows)["v"].tolist() == current != expected
+        with rejected(directory, "the file has changed"):
+            pickle.loads(rows)["v"]
 
 
-def test_an_open_directory_outlasts_rewrites_that_keep_its_rows(directory):
+def test_an_open_directory_keeps_its_version_or_fails(directory):
     os.chdir(directory)
-    frame = hours(len(NOISE) + 2).assign(v=[*NOISE, 5, 6], s="a", d=Decimal("1.5"))
-    frame.loc[0, "v"] = np.nan
+    frame = hours(len(NOISE) + 2).assign(v=[*NOISE, 5, 6], s="a")
     (other,) = write_parts(frame[:1])
     for is_text in True, False:
         if is_text:
@@ -427,18 +429,18 @@ def test_an_open_directory_outlasts_rewrites_that_keep_its_rows(directory):
         table = qres.open(["a.qres"] + [other] * 8)
         expected = table.to_arrow()
         with warnings.catch_warnings(action="ignore"):
-            for new in frame[-2:-1].assign(w=1), frame[-1:].assign(d=Decimal("1.25")):
-                qres.append("a.qres", new.astype({"d": float}), add_columns=True)
-                assert table.to_arrow().equals(expected)
-            qres.merge("a.qres", level="quick")
+            qres.append("a.qres", frame[-2:])
             assert table.to_arrow().equals(expected)
-            qres.merge("a.qres", other, sort=True)
+            for row in range(2):
+                qres.merge("a.qres", frame[row:row + 1].assign(v=9.0), update=True)
+                assert table.to_arrow().equals(expected)
+            qres.merge("a.qres", keep_previous=False)
         with rejected(directory, "has changed"):
             table["v"]
 
 
 @any_timestamps()
-def test_an_open_directory_outlasts_an_append_and_a_repack(directory):
+def test_an_open_directory_outlasts_an_append_and_a_kept_repack(directory):
     os.chdir(directory)
     falling = hours(len(NOISE))[::-1].reset_index(drop=True).assign(v=NOISE)
     for frame in falling[["v"]], falling[["v"]].assign(w=1):
@@ -446,11 +448,11 @@ def test_an_open_directory_outlasts_an_append_and_a_repack(directory):
         table = qres.open([path] + [other] * 8)
         expected = table.to_pandas()
         qres.append(path, frame[:2].assign(v=5.0))
-        command("merge", "-q", path, "--group", "30000")
+        command("merge", "-q", path, "--group", "30000", "--keep-previous")
         same(table.to_pandas(), expected)
         found = qres.scan_polars(table).filter(pl.col("v") > 0.9).collect()
         assert found["v"].to_list() == list(expected.v[expected.v > 0.9])
-        qres.write(path, frame[:9])
+        qres.merge(path, keep_previous=False)
         with rejected(directory, "has changed"):
             table["v"]
 

@@ -230,7 +230,7 @@ def test_errors(directory):
         frame.compute()
 
 
-def test_a_frame_outlasts_rewrites(directory):
+def test_a_frame_keeps_its_version_or_fails(directory):
     path, values = directory / "a.qres", np.arange(200_000.0)
     qres.write(path, {"a": values}, level="quick")
     whole = qres.read_dask(path)
@@ -238,12 +238,10 @@ def test_a_frame_outlasts_rewrites(directory):
     assert whole.npartitions > 2 and middle.npartitions == 1
     for _ in range(2):
         assert whole.a.max().compute() == values[-1] and len(middle.compute()) == 1
-        qres.merge(path)
-    values[[0, 1, -1]] = 100_000, 1e6, 100_000
-    qres.write(path, {"a": values})
-    assert whole.a.max().compute() == 1e6 and len(middle.compute()) == 3
-    qres.append(path, {"a": [1e7]})
-    qres.merge(path)
+        qres.append(path, {"a": [100_000.0, 1e7]})
+        qres.merge(path, unique=True)
+    qres.write(path, {"a": values[::-1]})
+    qres.merge(path, keep_previous=False)
     with raises(qres.DataError, "has changed"):
         whole.a.compute(scheduler="sync")
 

@@ -114,7 +114,7 @@ def test_text_beside_its_corrected_or_lossy_file(directory):
             "--keep-previous")
     expect("logs", 18)
     command("merge", "logs", "--discard-previous")
-    refused("logs", "differs from a.qres", 18)  # the last rows may be new
+    expect("logs", 18)  # the file itself records its source
     lines = Path(sys.argv[1], "samples/jena.csv").read_text().splitlines(True)
     save("logs/a.csv", "".join(lines[:201]))
     command("compress", "-f", "logs/a.csv", "--max-error", "0.5")

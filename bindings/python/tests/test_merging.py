@@ -82,7 +82,7 @@ def test_replacing_keeps_the_index_and_zone(directory):
     days = [day(i, "America/Denver").set_index("time") for i in (1, 2, 3)]
     qres.write("a.qres", pd.concat(days).asfreq("h"))
     qres.write("b.qres", -days[1].iloc[[0, 5, 23]])
-    with rejected(directory, "24 rows by only 3"):
+    with rejected(directory, "no new row replaces"):
         qres.merge("a.qres", "b.qres", replace_range=True)
     period = days[1].index[0], days[2].index[0]
     assert qres.merge("a.qres", "b.qres", replace_range=period).deleted_rows == 24
@@ -246,7 +246,7 @@ def test_replacing_does_not_silently_take_whole_days(directory):
     qres.write("a.qres", frame)
     qres.write("b.qres", stack(frame[18:30]))
     assert qres.merge("a.qres", "b.qres", replace_range=True).deleted_rows == 12
-    with rejected(directory, "has more rows"):
+    with rejected(directory, 'another "clock"'):
         qres.merge("a.qres", "b.qres", replace_range=True, time="time", output="c.qres")
     qres.write("b.qres", frame[:24])
     assert qres.merge("a.qres", "b.qres", replace_range=True).deleted_rows == 24

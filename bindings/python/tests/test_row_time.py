@@ -100,21 +100,20 @@ def test_rounded_timestamps_rival_date_parts(tmp_path):
             assert len(qres.open(path)) == 48
 
 
-def test_an_interval_is_selected_by_its_start(tmp_path):
+def test_a_removal_from_intervals_names_their_start(tmp_path):
     path, ends = tmp_path / "a.qres", TIMES + pd.Timedelta(minutes=30)
     deletion = {"delete_range": (None, "2025-06-13 00:10")}
-    qres.write(path, frame_of(start=TIMES, end=ends))
-    assert qres.merge(path, **deletion).time_column == "start"
-    check(path, 1)
-    qres.write(path, frame_of(t0=TIMES, t1=TIMES + pd.Timedelta(hours=1), site="a"))
-    assert qres.merge(path, **deletion).time_column == "t0"
-    check(path, 1)
+    for first, last in ("start", "end"), ("t0", "t1"):
+        qres.write(path, frame_of(**{first: TIMES, last: ends}, site="a"))
+        assert f"time '{first}'" in refusal(qres.merge, path, **deletion)
+        assert qres.merge(path, time=first, **deletion).time_column == first
+        check(path, 1)
     for measured in LATER, LATER.astype(str):
         qres.write(path, frame_of(start=TIMES, measured=measured, end=ends))
         assert '"measured"' in refusal(qres.merge, path, **deletion)
     qres.write(path, frame_of(sent=TIMES, seen=ends))
     assert "choose one" in refusal(qres.merge, path, **deletion)
-    qres.merge(path, delete_range=(None, "2025-06-13 00:40"))
+    qres.merge(path, time="sent", delete_range=(None, "2025-06-13 00:40"))
     check(path, 1)
 
 
@@ -622,7 +621,9 @@ def test_days_with_other_numbers_of_periods(tmp_path):
     periods(48, 96, day=27).to_csv(tmp_path / "more.csv", index=False)
     command("append", path, tmp_path / "more.csv")
     assert "numbers of periods" in refusal(deleted, path, **NIGHT)
-    assert deleted(path, start="2024-10-28", stop="2024-10-29") == 96
+    whole_day = {"start": "2024-10-28", "stop": "2024-10-29"}
+    assert "numbers of periods" in refusal(deleted, path, **whole_day)
+    assert deleted(path, time="date,period", time_format="%F %900n", **whole_day) == 96
 
 
 def test_invalid_hours_are_not_kept_silently(tmp_path):
@@ -633,10 +634,7 @@ def test_invalid_hours_are_not_kept_silently(tmp_path):
     command("append", "-f", path, tmp_path / "c.csv")
     assert '"25"' in refusal(deleted, path, start="2024-10-27", stop="2024-10-28")
     assert '"25"' in refusal(deleted, path, tmp_path / "c.csv", replace_range=True)
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
-        qres.merge(path, delete_range=(None, "2024-10-23"))
-    assert any("kept 1 row" in str(one.message) for one in caught)
+    assert '"25"' in refusal(deleted, path, stop="2024-10-23")
 
 
 def test_a_minimum_is_not_a_minute(tmp_path):
@@ -658,7 +656,9 @@ def test_rows_that_contradict_their_times_are_not_selected(tmp_path):
         for path in paths:
             for call in (selected, deleted):
                 assert name in refusal(call, path, **NIGHT), path
-                assert call(path, **whole_day) == 96, path
+            assert selected(path, **whole_day) == 96, path
+            assert name in refusal(deleted, path, **whole_day), path
+            for call in (selected, deleted):
                 assert call(path, time="date", **NIGHT) != 0, path
 
 
@@ -678,8 +678,7 @@ def test_stored_row_times_stay_but_are_checked(tmp_path):
     assert np.array_equal(qres.open(path).timestamps(), DAY)
     assert "%900n" in refusal(deleted, path, **NIGHT)
     frame[100:190].to_csv(tmp_path / "part.csv", index=False)
-    assert "whole days" in refusal(deleted, path, tmp_path / "part.csv",
-                                   replace_range=True)
+    assert "%900n" in refusal(deleted, path, tmp_path / "part.csv", replace_range=True)
     assert deleted(path, time="date,period", time_format="%F %900n", **NIGHT) == 24
 
 

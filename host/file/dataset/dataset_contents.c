@@ -127,6 +127,30 @@ static int compare_file_times(struct platform_time a, struct platform_time b) {
                      (a.nanoseconds < b.nanoseconds);
 }
 
+bool dataset_is_newer(const char *path, const char *other) {
+    struct platform_status own;
+    struct platform_status theirs;
+
+    return platform_stat(path, &own) == 0 &&
+           platform_stat(other, &theirs) == 0 &&
+           compare_file_times(own.modified, theirs.modified) > 0;
+}
+
+bool dataset_extends_source(const char *compressed, const char *source,
+                            const char *prior) {
+    struct input in = {.fd = -1};
+    struct fault ignored = {0};
+    uint64_t index_offset;
+    bool is_intact = dataset_is_newer(compressed, source) &&
+                     input_open(&in, compressed, &ignored) == QRES_OK &&
+                     in.can_seek &&
+                     chunk_find_end(&in, &index_offset, &ignored);
+
+    input_close(&in);
+    return is_intact &&
+           dataset_match_source(compressed, source, prior) == DATASET_PREFIX;
+}
+
 /* Adds the values of the first timestamp column, and returns their total. */
 static uint32_t collect_times(const struct qres_file *file,
                               struct name_table *times) {
@@ -179,7 +203,9 @@ static bool explains_difference(const struct qres_file *file, bool is_newer,
 
     if (files_is_local(file) && dataset_is_local(&copy) &&
         sources_find(NULL, file->name, &source) == 1 &&
-        (source.is_text ? sources_match_text(&source, copy.path) : is_newer)) {
+        (source.is_text
+             ? sources_match_text(source, copy.path) == DATASET_IDENTICAL
+             : is_newer)) {
         return true;
     }
     return is_newer ? platform_exists(

@@ -566,7 +566,8 @@ static int choose_copy(struct qres_dataset *dataset, struct dataset_file **kept,
 /* Drops a text whose .qres file has become part of a compacted one. */
 static int drop_if_compacted(struct qres_dataset *dataset,
                              struct source_memo *memo,
-                             const struct listed_entry *entry) {
+                             const struct listed_entry *entry,
+                             struct fault *fault) {
     struct dataset_file *file = &dataset->files.items[entry->index];
     struct source_record source;
     int found;
@@ -578,11 +579,20 @@ static int drop_if_compacted(struct qres_dataset *dataset,
     found = sources_find(
         memo, STATE_PATH("%.*s.qres", (int)entry->stem_size, file->path),
         &source);
-    file->is_dropped = found == 1 && source.is_compacted &&
-                       sources_match_text(&source, file->path);
-    RETURN_IF_ERROR(found < 0 ? found : QRES_OK);
-    return file->is_dropped ? string_array_add(&dataset->copies, file->path)
-                            : QRES_OK;
+    if (found != 1 || !source.is_compacted) {
+        return found < 0 ? found : QRES_OK;
+    }
+    file->is_dropped = true;
+    if (source.is_text
+            ? sources_match_text(source, file->path) == DATASET_IDENTICAL
+            : !dataset_is_newer(file->path, source.holder)) {
+        return string_array_add(&dataset->copies, file->path);
+    }
+    return dataset_incomplete(dataset, file->path, fault,
+                              "has changed since it was compacted into %.50s; "
+                              "append it to that file if it has grown, or "
+                              "rename it if it has other rows",
+                              dataset_last_name(source.holder));
 }
 
 int dataset_select(struct qres_dataset *dataset, size_t first,
@@ -593,7 +603,7 @@ int dataset_select(struct qres_dataset *dataset, size_t first,
     struct source_memo memo;
     int result = collect_entries(dataset, first, origin, &entries);
 
-    source_memo_open(&memo);
+    source_memo_open(&memo, true);
     ARRAY_SORT(&entries, compare_listed_entries);
     for (size_t i = 0; result == QRES_OK && i < entries.count; i++) {
         const struct listed_entry *entry = &entries.items[i];
@@ -603,7 +613,7 @@ int dataset_select(struct qres_dataset *dataset, size_t first,
             leader = entry;
             kept = file;
             result = origin >= DATASET_DIRECTORY
-                         ? drop_if_compacted(dataset, &memo, entry)
+                         ? drop_if_compacted(dataset, &memo, entry, fault)
                          : QRES_OK;
         } else if (entry->rank == leader->rank || kept->is_skipped) {
             continue;

@@ -60,5 +60,12 @@ enum dataset_match {
 /* Compares the bytes that a .qres file restores with an unpacked `source`. */
 enum dataset_match dataset_match_source(const char *compressed,
                                         const char *source, const char *prior);
+/* Whether rows were appended to the file after it was made from `source`. */
+bool dataset_extends_source(const char *compressed, const char *source,
+                            const char *prior);
+/* Whether both local files exist, and the first was modified later. */
+bool dataset_is_newer(const char *path, const char *other);
+/* Waits for a merge of the directory "ROOT/"; false if its journal remains. */
+bool dataset_await_change(const char *root);
 
 #endif

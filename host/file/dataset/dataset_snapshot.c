@@ -7,6 +7,7 @@
  */
 #include <string.h>
 
+#include "dataset_sources.h"
 #include "directories.h"
 #include "file_dataset_private.h"
 #include "lock_wait.h"
@@ -71,7 +72,7 @@ static int list_parents(const char *path, size_t skipped,
 }
 
 /* A merge that ends removes its lock file, and one that is killed leaves it. */
-static bool await_change(const char *root) {
+bool dataset_await_change(const char *root) {
     const char *path = STATE_PATH("%s" JOURNAL_LOCK, root);
     int fd = platform_open(path, PLATFORM_READ);
     bool has_ended = false;
@@ -82,6 +83,17 @@ static bool await_change(const char *root) {
         (void)platform_close(fd);
     }
     return has_ended || !platform_exists(STATE_PATH("%s" JOURNAL_NAME, root));
+}
+
+/* Such a file may stand beside its originals, which is worse than partial. */
+static bool has_compacted_file(const struct qres_dataset *dataset) {
+    for (size_t i = 0; i < dataset->files.count; i++) {
+        if (strstr(platform_base_name(dataset->files.items[i].path),
+                   COMPACTED_MARK) != NULL) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static int check_journals(struct qres_dataset *dataset, struct fault *fault) {
@@ -108,8 +120,8 @@ static int check_journals(struct qres_dataset *dataset, struct fault *fault) {
     result = result == QRES_OK ? dataset_list_ancestors(root, &roots) : result;
     for (size_t i = 0; result == QRES_OK && i < roots.count; i++) {
         if (dataset_has_leftover(roots.items[i], JOURNAL_NAME, &own)) {
-            dataset->was_changing = await_change(roots.items[i]);
-            result = dataset->was_changing
+            dataset->was_changing = dataset_await_change(roots.items[i]);
+            result = dataset->was_changing || has_compacted_file(dataset)
                          ? fault_set(fault, QRES_E_IO, JOURNAL_REFUSAL)
                          : dataset_incomplete(
                                dataset,

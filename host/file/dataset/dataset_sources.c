@@ -10,6 +10,7 @@
 
 #include "directories.h"
 #include "file_dataset_private.h"
+#include "new_rows.h"
 #include "qres/hash.h"
 #include "state_file.h"
 
@@ -55,25 +56,26 @@ int version_stamp_path(const char *path, struct dataset_stamp *stamp,
 
 /* ---- the note ----------------------------------------------------------- */
 
-/* Fills an empty buffer with the records, if the file has any. */
+/* Fills an empty buffer with the records of the last note, if there is one. */
 static int read_records(const struct input *in, struct qres_buffer *records,
                         struct fault *fault) {
     struct qres_chunk_view view;
     struct chunk_head head;
-    uint64_t at = QRES_MAGIC_SIZE;
+    uint64_t last = 0;
     uint8_t *bytes;
     int result;
 
-    for (;; at += head.size) {
-        if (!chunk_head_read(in, at, &head, fault)) {
-            return fault->result;
-        }
+    for (uint64_t at = QRES_MAGIC_SIZE; chunk_head_read(in, at, &head, fault);
+         at += head.size) {
         if (head.type == QRES_CHUNK_META &&
             chunk_has_tag(in, at, SOURCES_TAG)) {
-            break;
+            last = at;
         }
     }
-    bytes = chunk_read_meta(in, at, &view, fault);
+    if (last == 0) {
+        return fault->result;
+    }
+    bytes = chunk_read_meta(in, last, &view, fault);
     result = bytes == NULL
                  ? fault->result
                  : qres_buffer_put(records, view.payload + strlen(SOURCES_TAG),
@@ -85,8 +87,10 @@ static int read_records(const struct input *in, struct qres_buffer *records,
 static bool next_record(struct qres_reader *in, struct source_record *record,
                         struct qres_cell *name) {
     *record = (struct source_record){.is_text = qres_reader_varint(in) != 0};
-    record->digest.size = qres_reader_varint(in);
-    record->digest.checksum = (uint32_t)qres_reader_varint(in);
+    for (size_t i = 0; i < SOURCE_STATE_COUNT; i++) {
+        record->digests[i].size = qres_reader_varint(in);
+        record->digests[i].checksum = (uint32_t)qres_reader_varint(in);
+    }
     name->size = (size_t)qres_reader_size(in, DATASET_PATH_SIZE);
     name->text = qres_reader_bytes(in, name->size);
     record->is_compacted = name->size != 0;
@@ -99,8 +103,10 @@ static int put_record(struct qres_buffer *note,
     RETURN_IF_ERROR(note->size == 0 ? state_file_print(note, SOURCES_TAG)
                                     : QRES_OK);
     RETURN_IF_ERROR(qres_buffer_varint(note, record->is_text));
-    RETURN_IF_ERROR(qres_buffer_varint(note, record->digest.size));
-    RETURN_IF_ERROR(qres_buffer_varint(note, record->digest.checksum));
+    for (size_t i = 0; i < SOURCE_STATE_COUNT; i++) {
+        RETURN_IF_ERROR(qres_buffer_varint(note, record->digests[i].size));
+        RETURN_IF_ERROR(qres_buffer_varint(note, record->digests[i].checksum));
+    }
     return qres_buffer_put_sized(note, name.text, name.size);
 }
 
@@ -113,16 +119,48 @@ static int add_to_digest(void *context, const void *bytes, size_t size) {
 }
 
 /* A lossy or typed table does not restore its input. */
+static int digest_table(const struct qres_file *file, bool is_text,
+                        struct dataset_stamp *digest, struct fault *fault) {
+    return is_text ? qres_file_export(file, NULL, QRES_ORIGINAL, add_to_digest,
+                                      digest, NULL)
+                   : version_stamp(&file->qres, digest, fault);
+}
+
+/* The file up to its first END, as it was before any append. */
+static int digest_first_part(const struct qres_file *file, bool is_text,
+                             struct dataset_stamp *digest,
+                             struct fault *fault) {
+    const struct qres_options options = {.prior = file->options.prior};
+    struct input part = file->qres;
+    struct chunk_head head = {0};
+    struct qres_file *first;
+    int result;
+
+    part.size = QRES_MAGIC_SIZE;
+    while (head.type != QRES_CHUNK_END &&
+           chunk_head_read(&file->qres, part.size, &head, fault)) {
+        part.size += head.size;
+    }
+    first = new_rows_open(&part, &options, false, fault);
+    result = fault->result == QRES_OK
+                 ? digest_table(first, is_text, digest, fault)
+                 : fault->result;
+    qres_file_close(first);
+    return result;
+}
+
 static int put_own_record(const struct qres_file *file, const char *name,
                           struct qres_buffer *note, struct fault *fault) {
     struct source_record own = {.is_text =
                                     file->printer.source.kind == SOURCE_CSV &&
                                     !dataset_is_lossy(file)};
 
-    RETURN_IF_ERROR(own.is_text
-                        ? qres_file_export(file, NULL, QRES_ORIGINAL,
-                                           add_to_digest, &own.digest, NULL)
-                        : version_stamp(&file->qres, &own.digest, fault));
+    RETURN_IF_ERROR(
+        digest_table(file, own.is_text, &own.digests[SOURCE_LATEST], fault));
+    if (file->printer.index.is_appended) {
+        RETURN_IF_ERROR(digest_first_part(file, own.is_text,
+                                          &own.digests[SOURCE_FIRST], fault));
+    }
     return put_record(note, &own, qres_cell_of(name));
 }
 
@@ -148,26 +186,112 @@ int sources_collect(const struct qres_file *file, const char *name,
 }
 
 /* This is an append without rows, so readers of every release accept it. */
-int sources_write(const struct qres_buffer *note, struct output *out,
-                  struct fault *fault) {
+int sources_write(const struct qres_buffer *note, const struct input *written,
+                  struct output *out, struct fault *fault) {
     struct qres_buffer chunk = {0};
     uint8_t end[QRES_END_SIZE];
-    uint64_t index_offset;
-    struct input written;
+    size_t got = 0;
     int result;
 
     if (note->size == 0) {
         return QRES_OK;
     }
-    RETURN_IF_ERROR(output_reread(out, &written, fault));
-    (void)chunk_find_end(&written, &index_offset, fault);
-    RETURN_IF_ERROR(fault->result);
-    qres_end_pack(index_offset, end);
+    RETURN_IF_ERROR(input_read_at(written, written->size - sizeof end, end,
+                                  sizeof end, &got, fault));
     RETURN_IF_ERROR(chunk_put_meta(&chunk, note->data, note->size));
     result = output_write(out, chunk.data, chunk.size, fault);
     qres_buffer_free(&chunk);
-    return result == QRES_OK ? output_write(out, end, sizeof end, fault)
-                             : result;
+    return result == QRES_OK ? output_write(out, end, got, fault) : result;
+}
+
+/* ---- comparing a text --------------------------------------------------- */
+
+/* Reads on until the digest covers `size` bytes, or the text ends. */
+static int extend_digest(struct dataset_stamp *digest, struct input *text,
+                         uint64_t size, struct fault *fault) {
+    uint8_t piece[PIECE_SIZE];
+    size_t got = 1;
+
+    while (got != 0 && digest->size < size) {
+        uint64_t left = size - digest->size;
+
+        RETURN_IF_ERROR(input_read(
+            text, piece, left < sizeof piece ? (size_t)left : sizeof piece,
+            &got, fault));
+        (void)add_to_digest(digest, piece, got);
+    }
+    return QRES_OK;
+}
+
+/* Returns the longest state with which the text begins, or NULL. */
+static struct dataset_stamp *find_prefix(struct source_record *record,
+                                         struct input *text,
+                                         struct dataset_stamp *digest,
+                                         struct fault *fault) {
+    struct dataset_stamp *found = NULL;
+
+    for (size_t i = 0; record->is_text && i < SOURCE_STATE_COUNT; i++) {
+        struct dataset_stamp *state = &record->digests[i];
+
+        if (state->size != 0 &&
+            extend_digest(digest, text, state->size, fault) == QRES_OK &&
+            stamps_equal(*digest, *state)) {
+            found = state;
+        }
+    }
+    return found;
+}
+
+enum dataset_match sources_match_text(struct source_record record,
+                                      const char *path) {
+    const struct dataset_stamp *prefix = NULL;
+    struct dataset_stamp digest = {0};
+    struct input text = {.fd = -1};
+    struct fault fault = {0};
+
+    if (input_open_rows(&text, path, &fault) == QRES_OK) {
+        prefix = find_prefix(&record, &text, &digest, &fault);
+        (void)extend_digest(&digest, &text, digest.size + 1, &fault);
+    }
+    input_close(&text);
+    return prefix == NULL || fault.result != QRES_OK ? DATASET_DIFFERENT
+           : digest.size == prefix->size             ? DATASET_IDENTICAL
+                                                     : DATASET_CONTINUED;
+}
+
+int sources_follow(const struct input *file, const struct input *text,
+                   struct source_growth *growth, struct fault *fault) {
+    struct qres_buffer records = {0};
+    struct source_record record;
+    struct qres_cell name;
+    struct qres_reader in;
+    int result = read_records(file, &records, fault);
+
+    qres_reader_init(&in, records.data, records.size);
+    while (result == QRES_OK && next_record(&in, &record, &name)) {
+        struct dataset_stamp digest = {0};
+        const struct dataset_stamp *prefix = NULL;
+        struct input rest = *text;
+
+        input_seek(&rest, 0);
+        /* A header row alone begins the texts of other files too. */
+        if (growth->known_size == 0 &&
+            record.digests[SOURCE_LATEST].size > growth->head_size) {
+            prefix = find_prefix(&record, &rest, &digest, fault);
+        }
+        if (prefix != NULL) {
+            growth->known_size = prefix->size;
+            (void)extend_digest(&digest, &rest, text->size, fault);
+            record.digests[SOURCE_FIRST] = (struct dataset_stamp){0};
+            record.digests[SOURCE_LATEST] = digest;
+        }
+        result = fault->result == QRES_OK
+                     ? put_record(&growth->note, &record, name)
+                     : fault->result;
+    }
+    growth->note.size = growth->known_size != 0 ? growth->note.size : 0;
+    qres_buffer_free(&records);
+    return result;
 }
 
 /* ---- searching ---------------------------------------------------------- */
@@ -198,7 +322,8 @@ static int learn_file(struct source_memo *memo, const char *directory,
         string_array_add(&memo->holders, STATE_PATH("%s%s", directory, name)));
     holder = memo->holders.items[memo->holders.count - 1];
     open_records(holder, &records, &in);
-    while (result == QRES_OK && next_record(&in, &record, &listed)) {
+    while (result == QRES_OK && next_record(&in, &record, &listed) &&
+           record.is_compacted) {
         uint32_t number = name_table_add(
             &memo->originals,
             qres_cell_of(STATE_PATH("%s%.*s", directory, (int)listed.size,
@@ -214,20 +339,29 @@ static int learn_file(struct source_memo *memo, const char *directory,
     return result;
 }
 
+/* A compaction since the last search has touched the directory of versions. */
 static int learn_directory(struct source_memo *memo, const char *directory) {
-    const char *place = STATE_PATH("%s.", directory);
     uint32_t count = memo->directories.count;
-    uint32_t number = name_table_add(&memo->directories, qres_cell_of(place));
-    int result = number != NAME_NONE ? QRES_OK : QRES_E_MEMORY;
+    struct platform_status versions = {0};
     struct dir_list list;
+    int result = QRES_OK;
     const char *name;
+    uint32_t number;
 
-    if (number != count || !dir_list_open(&list, place)) {
-        return result;
+    (void)platform_stat(STATE_PATH("%s" UNDO_DIRECTORY, directory), &versions);
+    number = name_table_add(
+        &memo->directories,
+        qres_cell_of(STATE_PATH("%s%lld.%lld", directory,
+                                (long long)versions.modified.seconds,
+                                (long long)versions.modified.nanoseconds)));
+    if (number != count ||
+        !dir_list_open(&list, STATE_PATH("%s.", directory))) {
+        return number != NAME_NONE ? QRES_OK : QRES_E_MEMORY;
     }
     while (result == QRES_OK &&
            (name = dir_list_next_ending(&list, ".qres")) != NULL) {
-        if (name[0] != '.' && strstr(name, COMPACTED_MARK) != NULL) {
+        if (name[0] != '.' &&
+            (memo->is_thorough || strstr(name, COMPACTED_MARK) != NULL)) {
             result = learn_file(memo, directory, name);
         }
     }
@@ -269,25 +403,8 @@ int sources_find(struct source_memo *memo, const char *path,
     return found;
 }
 
-bool sources_match_text(const struct source_record *record, const char *path) {
-    struct dataset_stamp digest = {0};
-    struct input text = {.fd = -1};
-    struct fault fault = {0};
-    uint8_t piece[PIECE_SIZE];
-    size_t got =
-        record->is_text && input_open_rows(&text, path, &fault) == QRES_OK;
-
-    while (got != 0 &&
-           input_read(&text, piece, sizeof piece, &got, &fault) == QRES_OK) {
-        (void)add_to_digest(&digest, piece, got);
-    }
-    input_close(&text);
-    return record->is_text && fault.result == QRES_OK &&
-           stamps_equal(digest, record->digest);
-}
-
-void source_memo_open(struct source_memo *memo) {
-    memset(memo, 0, sizeof *memo);
+void source_memo_open(struct source_memo *memo, bool is_thorough) {
+    *memo = (struct source_memo){.is_thorough = is_thorough};
     platform_mutex_init(&memo->lock);
 }
 

@@ -6,6 +6,7 @@
 #ifndef QRES_HOST_DATASET_SOURCES_H
 #define QRES_HOST_DATASET_SOURCES_H
 
+#include "dataset_select.h"
 #include "file_dataset.h"
 
 /* Separates the first and the last name in that of a compacted file. */
@@ -31,14 +32,29 @@ int version_stamp_path(const char *path, struct dataset_stamp *stamp,
 int sources_collect(const struct qres_file *file, const char *name,
                     bool changes, struct qres_buffer *note,
                     struct fault *fault);
-/* Adds the note, unless it is empty, to a complete file. */
-int sources_write(const struct qres_buffer *note, struct output *out,
-                  struct fault *fault);
+/* Adds the note, unless it is empty, after `written`, which ends with END. */
+int sources_write(const struct qres_buffer *note, const struct input *written,
+                  struct output *out, struct fault *fault);
+
+/* An append of a text that has grown since the file recorded it. */
+struct source_growth {
+    uint64_t head_size; /* the caller's: a shorter original had no rows */
+    uint64_t
+        known_size; /* bytes that the file stands for; 0 for another text */
+    struct qres_buffer note; /* for sources_write; to be freed */
+};
+
+/* Both inputs are seekable. */
+int sources_follow(const struct input *file, const struct input *text,
+                   struct source_growth *growth, struct fault *fault);
+
+/* An original before its first append, if any, and at its first change. */
+enum source_state { SOURCE_FIRST, SOURCE_LATEST, SOURCE_STATE_COUNT };
 
 struct source_record {
-    bool is_text; /* the digest is of the text, not the stamp of the file */
+    bool is_text; /* the digests are of the text, not stamps of the file */
     bool is_compacted;
-    struct dataset_stamp digest;
+    struct dataset_stamp digests[SOURCE_STATE_COUNT];
     const char *holder; /* the file with the note */
 };
 
@@ -49,9 +65,11 @@ struct source_memo {
     struct name_table originals;
     ARRAY(struct source_record) records; /* [originals.count] */
     struct string_array holders;
+    bool is_thorough;
 };
 
-void source_memo_open(struct source_memo *memo);
+/* `is_thorough`: open all files, to find compacted ones that were renamed. */
+void source_memo_open(struct source_memo *memo, bool is_thorough);
 void source_memo_close(struct source_memo *memo);
 
 /*
@@ -60,7 +78,8 @@ void source_memo_close(struct source_memo *memo);
  */
 int sources_find(struct source_memo *memo, const char *path,
                  struct source_record *record);
-/* Whether the original restored exactly the local, unpacked text file. */
-bool sources_match_text(const struct source_record *record, const char *path);
+/* Compares the original with a local, unpacked text; never DATASET_PREFIX. */
+enum dataset_match sources_match_text(struct source_record record,
+                                      const char *path);
 
 #endif

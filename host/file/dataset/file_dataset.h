@@ -332,8 +332,10 @@ struct append_repeats {
     struct u64_array rows; /* ascending positions among the well-formed ones */
     uint64_t row_count;    /* of all well-formed new rows */
     uint64_t other_lines;  /* comments and so on, stored among the equal rows */
-    bool repeats_last;     /* one equals the last well-formed stored row */
-    bool are_accepted;     /* the caller's: none is searched for */
+    uint64_t known_lines; /* the caller's: so many first rows are skipped too */
+    bool was_line_open; /* the caller's: a merge may have ended the next one */
+    bool repeats_last;  /* one equals the last well-formed stored row */
+    bool are_accepted;  /* the caller's: none is searched for */
 };
 
 void dataset_free_repeats(struct append_repeats *repeats);
@@ -396,8 +398,8 @@ struct merge_request {
     void (*on_temporary)(const char *path);
     /* A text table with so many rows loses its last line, which is open. */
     uint64_t unfinished_row;
-    bool encodes_all; /* no row group is copied */
-    bool is_command;  /* `qres merge`, which reports more */
+    bool encodes_all;                /* no row group is copied */
+    bool is_command;                 /* `qres merge`, which reports more */
     const struct merge_share *share; /* in a change to a directory; or NULL */
 };
 

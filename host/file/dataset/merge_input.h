@@ -114,8 +114,8 @@ struct qres_head_choice merge_head_of(const struct qres_file *file);
 /* Writes that text to a scratch file, new if its `fd` is -1. Close it always. */
 int merge_restore_text(const struct qres_file *file, struct output *scratch,
                        struct fault *fault);
-/* Its last line, if that has no line ending. Returns 0 or QRES_E_MEMORY. */
-int merge_read_open_line(const struct qres_file *file,
+/* Its last line, if that qualifies. Returns 0 or QRES_E_MEMORY. */
+int merge_read_last_line(const struct qres_file *file, bool may_have_ending,
                          struct qres_buffer *line);
 /* Like merge_restore_text, in UTF-8 and without the `omitted` fields. */
 int merge_export_text(const struct qres_file *file,

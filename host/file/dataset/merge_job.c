@@ -322,6 +322,7 @@ static int write_sources(struct merge_job *merge) {
     bool changes =
         merge_changes_rows(merge) && !merge->request.adds_columns_only;
     struct qres_buffer note = {0};
+    struct input written;
     int result = QRES_OK;
 
     if (merge->is_unchanged || !merge_has_result(merge)) {
@@ -332,8 +333,11 @@ static int write_sources(struct merge_job *merge) {
             sources_collect(merge->first, "", changes, &note, &merge->fault);
     }
     if (result == QRES_OK) {
-        result = sources_write(given != NULL ? given : &note, &merge->out,
-                               &merge->fault);
+        result = output_reread(&merge->out, &written, &merge->fault);
+    }
+    if (result == QRES_OK) {
+        result = sources_write(given != NULL ? given : &note, &written,
+                               &merge->out, &merge->fault);
     }
     qres_buffer_free(&note);
     return result;

@@ -187,6 +187,7 @@ struct repeat_filter {
     size_t skipped;
     uint64_t position;          /* of the next well-formed row */
     uint64_t other_lines;       /* that may still be dropped */
+    uint64_t line_count;        /* so far */
     uint64_t lines_left;        /* of the input */
     struct qres_buffer open[2]; /* last lines without an ending: old and new */
     bool has_kept;
@@ -321,6 +322,9 @@ static int spool_unrepeated(struct text_spool *spool, struct qres_cell line,
     filter->position += !is_malformed;
     filter->skipped += is_repeat && !is_malformed;
     filter->other_lines -= is_repeat && is_malformed;
+    if (filter->line_count++ < filter->repeats->known_lines) {
+        return QRES_OK;
+    }
     if (!filter->has_kept && filter->skipped == rows->count &&
         (!is_repeat || is_malformed || filter->repeats->repeats_last)) {
         filter->completes_line |= completes_open_line(
@@ -413,19 +417,24 @@ static void close_text_spool(struct text_spool *spool) {
     qres_buffer_free(&spool->utf8);
 }
 
-static int keep_open_line(void *context, const void *bytes, size_t size) {
+static int keep_last_line(void *context, const void *bytes, size_t size) {
     struct qres_buffer *line = context;
     const uint8_t *text = bytes;
-    size_t start = size;
+    size_t start = size - 1;
 
+    if (size == 0) {
+        return QRES_OK;
+    }
     while (start != 0 && text[start - 1] != '\n') {
         start--;
     }
-    line->size = start != 0 ? 0 : line->size;
+    if (start != 0 || (line->size != 0 && line->data[line->size - 1] == '\n')) {
+        line->size = 0;
+    }
     return qres_buffer_put(line, text + start, size - start);
 }
 
-int merge_read_open_line(const struct qres_file *file,
+int merge_read_last_line(const struct qres_file *file, bool may_have_ending,
                          struct qres_buffer *line) {
     const struct source_format *source = &file->printer.source;
     struct append_job job = {0};
@@ -435,9 +444,10 @@ int merge_read_open_line(const struct qres_file *file,
     input_seek(&in, 0);
     result = append_job_open(&job, &in, &file->prior.prior, &(struct fault){0});
     if (result == QRES_OK && job.head.last.size != 0 &&
-        job.head.last.data[job.head.last.size - 1] != '\n' &&
+        (may_have_ending ||
+         job.head.last.data[job.head.last.size - 1] != '\n') &&
         !source_is_json_array(source)) {
-        result = qres_file_export(file, NULL, QRES_ORIGINAL, keep_open_line,
+        result = qres_file_export(file, NULL, QRES_ORIGINAL, keep_last_line,
                                   line, NULL);
     }
     append_job_close(&job);
@@ -459,10 +469,14 @@ int merge_omit_repeats(const struct qres_file *target,
                                    .lines_left = input->info.row_count};
     struct text_spool spool = {
         .scratch = scratch, .fault = fault, .filter = &filter};
-    int result = merge_read_open_line(target, &filter.open[0]);
+    int result =
+        merge_read_last_line(target, repeats->was_line_open, &filter.open[0]);
 
+    filter.open[0].size = qres_cell_trim(qres_buffer_view(&filter.open[0]), "",
+                                         repeats->was_line_open ? "\r\n" : "")
+                              .size;
     if (result == QRES_OK) {
-        result = merge_read_open_line(input, &filter.open[1]);
+        result = merge_read_last_line(input, false, &filter.open[1]);
     }
     /* The brackets of a JSON array are stored with its first and last rows. */
     if (result == QRES_OK && input->printer.source.kind == SOURCE_CSV &&
@@ -473,7 +487,8 @@ int merge_omit_repeats(const struct qres_file *target,
     qres_buffer_free(&filter.open[0]);
     qres_buffer_free(&filter.open[1]);
     RETURN_IF_ERROR(result);
-    if (filter.position != repeats->row_count) {
+    if (filter.position != repeats->row_count &&
+        (repeats->rows.count != 0 || filter.line_count == 0)) {
         return fault_set(fault, QRES_E_DATA,
                          "the new rows repeat stored ones; add only the others "
                          "with `qres merge --unique`, or all with --force");

@@ -501,7 +501,7 @@ static int route_row(void *context, const struct merge_row *given,
 
     if (row->is_malformed) {
         *part = MERGE_NO_PART;
-        return qres_cell_trim(row->bytes, " \t\r\n", "").size == 0
+        return qres_cell_trim(row->bytes, " \t\r\n,;\"", "").size == 0
                    ? QRES_OK
                    : fault_set(&routes->merge->fault, QRES_E_DATA,
                                "has malformed rows, which belong to no file of "

@@ -107,6 +107,15 @@ int merge_series_open(struct merge_series *series, struct merge_job *merge,
     series->is_keyed = plan->key != NULL;
     for (size_t i = 0; plan->where != NULL && plan->where[i] != NULL; i++) {
         list.rest = plan->where[i];
+        for (size_t k = 0; k < i; k++) {
+            if (strncmp(plan->where[k], list.rest,
+                        strcspn(list.rest, "=") + 1) == 0) {
+                return fault_set(&merge->fault, QRES_E_ARG,
+                                 "no row can meet both '%.40s' and '%.40s'; "
+                                 "delete one value at a time",
+                                 plan->where[k], list.rest);
+            }
+        }
         RETURN_IF_ERROR(add_condition(series, merge, list, path));
     }
     if (series->is_keyed || !merge_corrects_rows(merge)) {

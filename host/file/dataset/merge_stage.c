@@ -409,7 +409,7 @@ static int stage_finished_lines(struct merge_stage *stage,
     const struct qres_text_hints hints = {
         .header = head.header != 0 ? header : NULL, .skip = head.skip};
     struct qres_buffer line = {0};
-    int result = merge_read_open_line(first, &line);
+    int result = merge_read_last_line(first, true, &line);
     size_t size = line.size;
 
     qres_buffer_free(&line);

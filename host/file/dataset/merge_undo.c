@@ -50,7 +50,7 @@ static bool have_same_keys(const char *a, const char *b) {
 
 /* Rows of `path`. A file that cannot be merged with `first` has none. */
 static size_t count_shared_rows(const char *first, const char *path,
-                            const char *prior) {
+                                const char *prior) {
     const char *paths[] = {first, path};
     struct merge_member members[] = {{.path = paths[0]}, {.path = paths[1]}};
     struct merge_member *const listed[] = {&members[0], &members[1]};
@@ -61,8 +61,9 @@ static size_t count_shared_rows(const char *first, const char *path,
         .options = {.prior = prior},
         .share = &(struct merge_share){.members = listed, .is_probe = true}};
     struct merge_job *probe = NULL;
-    size_t count = merge_open(&probe, &request, NULL) == QRES_OK ?
-                   members[1].duplicates.count : 0;
+    size_t count = merge_open(&probe, &request, NULL) == QRES_OK
+                       ? members[1].duplicates.count
+                       : 0;
 
     merge_close(probe);
     ARRAY_FREE(&members[0].duplicates);
@@ -75,7 +76,8 @@ static bool repeats_version(const struct history_entry *entry, const char *path,
                             const char *prior) {
     char kept[STATE_PATH_SIZE];
 
-    return count_shared_rows(version_path(kept, entry->path, &entry->version), path, prior) >
+    return count_shared_rows(version_path(kept, entry->path, &entry->version),
+                             path, prior) >
            count_shared_rows(entry->path, path, prior);
 }
 
@@ -170,12 +172,17 @@ static int add_restored_file(struct restoration *task,
         version_path(kept, path, &entry->version), &step.after, &merge->fault));
     if (!stamps_equal(step.before, entry->version.result)) {
         merge->blamed = batch_schema_keep(&merge->keys, path, strlen(path));
-        return fault_set(&merge->fault, QRES_E_DATA,
-                         "has changed since the merge, so undoing it would "
-                         "lose newer rows; `qres merge` accepts the previous "
-                         "version as an input: " UNDO_DIRECTORY
-                         "/%.40s~/%" PRIu64 "-*",
-                         platform_base_name(path), entry->version.change);
+        if (step.before.size == 0) {
+            return fault_set(
+                &merge->fault, QRES_E_DATA,
+                "was removed or renamed since the merge; put it back first");
+        }
+        return fault_set(
+            &merge->fault, QRES_E_DATA,
+            "has changed since the merge, so undoing it would "
+            "lose newer rows; merge its previous version from " UNDO_DIRECTORY
+            "/%.40s~/%" PRIu64 "-* beside it with --unique",
+            platform_base_name(path), entry->version.change);
     }
     merge->result.changed_files++;
     merge->result.input_size += step.before.size;
@@ -215,11 +222,17 @@ static int restore_latest(struct restoration *task) {
     task->count = history_count_files(&task->history, 0);
     /* Release 0.7 erased parts of a change; the rest opens file by file. */
     if (task->count != latest->file_count &&
+        (merge->request.plan.replaces == 0 ||
+         latest->effect.action == QRES_CHANGE_COMPACT) &&
         (merge->root != NULL || latest->effect.action != QRES_CHANGE_UNKNOWN)) {
-        return fault_set(&merge->fault, QRES_E_DATA,
-                         "has only %zu of the %" PRIu64 " files of its last "
-                         "change; name the directory that contains all of them",
-                         task->count, latest->file_count);
+        return fault_set(
+            &merge->fault, QRES_E_DATA,
+            "has only %zu of the %" PRIu64 " files of its last "
+            "change; name the directory that contains all of them%s",
+            task->count, latest->file_count,
+            latest->effect.action == QRES_CHANGE_COMPACT
+                ? ""
+                : ", or undo only this part with --force");
     }
     for (size_t i = 0; i < task->count; i++) {
         RETURN_IF_ERROR(add_restored_file(task, &task->history.items[i]));

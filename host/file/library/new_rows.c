@@ -31,6 +31,8 @@ struct time_job {
     struct time_key from;
     struct time_key to;
     bool is_forced; /* even cells that fit `to` mean something else there */
+    bool has_rival; /* `from` reads a cell that fits `to` as another time */
+    bool has_converted;
     struct spelled_time cells;
 };
 
@@ -434,19 +436,31 @@ static int convert_time(struct row_converter *converter, struct time_job *job,
                         const struct qres_rows *rows, uint64_t row) {
     struct qres_cell cells[TIME_COLUMNS_MAX] = {{0}};
     const struct qres_cell *result = cells;
-    uint64_t misfits = 0;
+    struct qres_moment stored;
     struct qres_moment moment;
+    uint64_t misfits = 0;
+    bool is_read;
+    bool fits;
 
     for (uint32_t i = 0; i < job->from.count; i++) {
         cells[i] = time_cell_trim(cell_at(rows, job->from.columns[i], row));
     }
-    if ((job->is_forced ||
-         time_cells_read(job->to.format, cells, job->to.count, true, &moment,
-                         &misfits) != TIME_KNOWN ||
-         misfits != 0) &&
-        time_cells_read(job->from.format, cells, job->from.count, false,
-                        &moment, &misfits) == TIME_KNOWN) {
-        converter->differs = true;
+    fits = !job->is_forced &&
+           time_cells_read(job->to.format, cells, job->to.count, true, &stored,
+                           &misfits) == TIME_KNOWN &&
+           misfits == 0;
+    is_read = time_cells_read(job->from.format, cells, job->from.count, false,
+                              &moment, &misfits) == TIME_KNOWN;
+    /* Cells that keep the target's reading cannot be mixed with converted ones. */
+    job->has_rival |= fits && is_read && stored.clock_ns != moment.clock_ns;
+    if (job->has_rival && job->has_converted) {
+        return fault_set(converter->fault, QRES_E_ARG,
+                         "the new timestamps match both '%.30s' and '%.30s'; "
+                         "specify --time-format",
+                         job->to.format, job->from.format);
+    }
+    if (!fits && is_read && !job->has_rival) {
+        converter->differs = job->has_converted = true;
         if (new_cells_time(converter->target, &job->to, moment, &job->cells)) {
             result = job->cells.of;
         } else if (!qres_moment_is_far(&moment)) {
