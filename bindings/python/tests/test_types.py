@@ -200,9 +200,9 @@ def test_more_files_than_descriptors(directory):
     assert table["n"].tolist() == [0] * 1100
     # The files beyond a small cache are opened again for each read.
     table = qres.open(directory / "*.qres", memory_max=1 << 24)
-    for data in {"n": ["x"]}, {"m": [0]}:
+    for data, words in ({"n": ["x"]}, "has changed"), ({"m": [0]}, "other columns"):
         qres.write(directory / "1001.qres", data)
-        with rejected(directory, "has changed"):
+        with rejected(directory, words):
             table["n"]
 
 
