@@ -94,7 +94,8 @@ def merge_files(command: str, option: str, count: int) -> float:
     os.makedirs(f"{root}-text")
     for number in range(count):
         day, sensor = (0, number) if option == "--unique" else (number, 0)
-        times = pandas.date_range("2023", periods=24, freq="h") + pandas.Timedelta(days=day)
+        start = pandas.Timestamp("2023") + pandas.Timedelta(days=day)
+        times = pandas.date_range(start, periods=24, freq="h")
         make_table(times).assign(sensor=f"s{sensor}").to_csv(
             f"{root}-text/{number:04}.csv", index=False)
     run_ms(command, f"compress -q -r {root}-text -o {root}")
@@ -122,7 +123,7 @@ def average_day(command: str, interval: str) -> str:
     expected = table[table.time.dt.normalize() == DAY[0]][column].mean()
 
     def read_own() -> float:
-        rows = qres.open(root).read([column], start=DAY[0], end=DAY[1])
+        rows = qres.open(root).read([column], start=DAY[0], stop=DAY[1])
         return float(np.mean(rows[column]))
 
     def read_peer() -> float:
@@ -139,7 +140,8 @@ def average_day(command: str, interval: str) -> str:
     spent = run_ms(command, f"merge -q {root} --compact")
     after, peer = measure_mean(read_own), measure_mean(read_peer)
     ratio = figures.checked(f"the ratio to Parquet for {root}", after / peer, 1)
-    return (f"| {interval} | {before:.1f} | {spent:.0f} | {len(glob.glob(f'{root}/*'))} | "
+    file_count = len(glob.glob(f"{root}/*"))
+    return (f"| {interval} | {before:.1f} | {spent:.0f} | {file_count} | "
             f"{after:.1f} | {peer:.1f} | {ratio} |")
 
 
@@ -183,9 +185,9 @@ Each file has 24 rows: a sensor's for `--unique`, and a day's for `--compact`.
 ## A day's mean after compaction
 
 Three years in 1,096 daily files, read in Python. DuckDB queries the same rows in
-36 monthly Parquet files. Both open the directory in each run, and the second run counts.
+36 monthly Parquet files. Both open the directory in each run; the second run counts.
 
-| Interval | Daily files, ms | Compaction, ms | Files | Compacted, ms | Parquet, ms | Ratio |
+| Interval | Before, ms | Compaction, ms | Files | After, ms | Parquet, ms | Ratio |
 |---|---:|---:|---:|---:|---:|---:|"""
     for interval in ("10min", "1min"):
         yield average_day(command, interval)

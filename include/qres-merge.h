@@ -20,7 +20,7 @@ extern "C" {
 /* What a merge does with a time range. */
 enum qres_range_action {
     QRES_RANGE_NONE,
-    QRES_RANGE_DELETE, /* delete its rows; requires `start`, `stop` or `where` */
+    QRES_RANGE_DELETE, /* delete its rows; requires a bound or `where` */
     /*
      * Delete its rows from the first input only, and sort. Without `start` and
      * `stop`, each further input replaces the range of its own timestamps, in
@@ -120,15 +120,16 @@ struct qres_merged {
  * that is rewritten is locked against appends, and keeps the rows of its
  * write-ahead log.
  *
- * Without `output`, the first path may be a local directory if the plan compacts it, or
- * removes rows or duplicates. Each affected file is then rewritten, new rows go to
- * their partition, and `merged` describes the whole directory. After a crash,
- * the next merge finishes that change or rolls it back.
+ * Without `output`, the first path may be a local directory if the plan
+ * compacts it, or removes rows or duplicates. Each affected file is then
+ * rewritten, new rows go to their partition, and `merged` describes the whole
+ * directory. After a crash, the next merge finishes that change or rolls it
+ * back.
  *
  * Returns 0, QRES_E_EXISTS if `output` exists and `replaces` is 0, QRES_E_IO if
- * another writer holds the target for over a minute, QRES_E_ARG if rows would be
- * removed by a doubtful timestamp or from a series that the plan does not name,
- * or QRES_E_DATA or QRES_E_RANGE if an input does not fit the table.
+ * another writer holds the target for over a minute, QRES_E_ARG if rows would
+ * be removed by a doubtful timestamp or from a series that the plan does not
+ * name, or QRES_E_DATA or QRES_E_RANGE if an input does not fit the table.
  * QRES_UNDO_RESTORE returns QRES_E_ARG if no change is kept, and QRES_E_DATA if
  * it would lose or double rows.
  */

@@ -40,6 +40,7 @@ ALLOWED = {
     "omitted %u text column": "--npy asks for an array of numbers",
     "text columns omitted from the array": "QRES_NPY asks for an array of numbers",
     "%s: skipped: %s": "compress -r names an entry that holds no table",
+    "new rows, because they are already stored": "the file has these rows",
     "all input files were skipped": "the command fails",
     "their order and unused ones are not stored": "metadata of categories",
     "the attribute of type is not stored": "metadata of a frame",

@@ -217,7 +217,8 @@ def an_undo_loses_no_newer_rows(root):
 
 def an_undo_doubles_no_rows(root):
     archive(root)
-    for path, form, is_old in (("arc", "{t},0.25\n", False), ("arc", "{t},{h}.50\n", True),
+    for path, form, is_old in (("arc", "{t},0.25\n", False),
+                               ("arc", "{t},{h}.50\n", True),
                                ("arc/01.qres", "{t},{h}.50\n", False)):
         merge(root, f"{path} --delete {span(24, 48)}")
         store(root, "arc/later", HEAD + rows(day(3)))
@@ -233,7 +234,8 @@ def an_undo_doubles_no_rows(root):
 
 def the_undo_of_one_site_does_not_block_another(root):
     for site in "ns":
-        store(root, f"d/{site}/a", HEAD + rows(day(0), "{t},{h}." + str(ord(site)) + "\n"))
+        store(root, f"d/{site}/a",
+              HEAD + rows(day(0), "{t},{h}." + str(ord(site)) + "\n"))
     before = files(root, "d")
     for site in "ns":
         merge(root, f"d/{site} --delete {span(0, 24)}")
@@ -373,7 +375,8 @@ def compaction_leaves_other_sensors_and_dialects(root):
             store(root, f"d/twins/{number}{sensor}", HEAD + rows(day(number)))
         store(root, f"d/mixed/{number}", HEAD + rows(day(number)) if number < 2 else
               "time;v\n" + rows(day(number), "{t};{h},5\n"))
-        store(root, f"d/gains/{number}", f"# gain={number}\n" + HEAD + rows(day(number)))
+        store(root, f"d/gains/{number}",
+              f"# gain={number}\n" + HEAD + rows(day(number)))
         store(root, f"d/order/{(9 + number) % 11}", HEAD + rows(day(number)))
     for path in root.glob("d/twins/*.csv"):
         path.unlink()
@@ -413,7 +416,8 @@ def faults_leave_all_or_none_of_a_compaction(root):
         for run in runs:
             done = run_program("qres", "cat", "--jsonl", "arc", cwd=run.root)
             assert "interrupted" in done.stderr or table(run.root) == before, run
-            done = run_program("qres", "cat", "--jsonl", "--partial", "arc", cwd=run.root)
+            done = run_program("qres", "cat", "--jsonl", "--partial", "arc",
+                               cwd=run.root)
             assert done.stdout.count("\n") <= len(before), run
             qres(run.root, "merge arc --delete --to 2000-01-01")
             assert files(run.root) in ([new] if run.status == 0 else [old, new]), run

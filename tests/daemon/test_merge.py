@@ -556,7 +556,8 @@ def an_append_converts_another_delimiter(root):
                            ("time\tv\n", "{t}\t{h},5\n")):
             store(root, "a", HEAD + rows(range(9)))
             qres(root, "append a.qres -", input=(head + rows(hours, form)).encode())
-            assert records(root)[9:] == [{"time": stamp(h), "v": h + 0.5} for h in hours]
+            assert records(root)[9:] == [{"time": stamp(h), "v": h + 0.5}
+                                         for h in hours]
         store(root, "a", HEAD + rows(range(9)))
         refused(root, "append a.qres -", 4, "delimited by",
                 input=("Zeit;Wert\n" + rows(hours, "{t};{h},5\n")).encode())

@@ -149,7 +149,7 @@ static void open_target(struct appending *task) {
 static int convert_rows(struct appending *task, bool reads_all,
                         struct fault *fault) {
     const struct options *options = task->options;
-    const struct input *in = &task->attempts->original;
+    struct input *in = &task->attempts->original;
     const struct qres_options reading = {.time_format = options->time_format,
                                          .hints = &options->hints};
 

@@ -37,7 +37,7 @@ from .table_files import File
 from .targets import OBJECT_STORES, RemoteFile, StorageOptions, remote_errors, sync_path
 from .unpacking import COLUMNAR_NAME, NATIVE_NAME, Omissions, Unpacked, stem_of, unpack
 
-# As keeps_inner_name in apps/qres/commands/compress_command.c.
+# As keeps_inner_name in apps/qres/commands/file_task.c.
 RESTORED_NAME = re.compile(r"\.([a-z0-9]{3}|jsonl?|ndjson|data|nmea)$", re.IGNORECASE)
 EMPTY_SIZE_MAX = 256  # bytes of a file without columns, also if it is compressed
 

@@ -49,7 +49,8 @@ def any_timestamps():
 def rejected(directory, words):
     """Expects an error with these words that leaves the directory as it was."""
     def contents():
-        return {path: path.read_bytes() for path in directory.rglob("*") if path.is_file()}
+        return {path: path.read_bytes()
+                for path in directory.rglob("*") if path.is_file()}
     before = contents()
     try:
         yield

@@ -110,7 +110,7 @@ def test_a_removal_from_intervals_names_their_start(tmp_path):
         check(path, 1)
     for measured in LATER, LATER.astype(str):
         qres.write(path, frame_of(start=TIMES, measured=measured, end=ends))
-        assert '"measured"' in refusal(qres.merge, path, **deletion)
+        assert "choose one" in refusal(qres.merge, path, **deletion)
     qres.write(path, frame_of(sent=TIMES, seen=ends))
     assert "choose one" in refusal(qres.merge, path, **deletion)
     qres.merge(path, time="sent", delete_range=(None, "2025-06-13 00:40"))
@@ -632,9 +632,11 @@ def test_invalid_hours_are_not_kept_silently(tmp_path):
     periods(25, day=27, name="hour").to_csv(tmp_path / "c.csv", index=False)
     command("compress", tmp_path / "b.csv", "-o", path, "--time-format", "%F %H")
     command("append", "-f", path, tmp_path / "c.csv")
-    assert '"25"' in refusal(deleted, path, start="2024-10-27", stop="2024-10-28")
-    assert '"25"' in refusal(deleted, path, tmp_path / "c.csv", replace_range=True)
-    assert '"25"' in refusal(deleted, path, stop="2024-10-23")
+    for bounds in {"start": "2024-10-27", "stop": "2024-10-28"}, {"stop": "2024-10-23"}:
+        assert "do not fit the format" in refusal(deleted, path, **bounds)
+    assert "no timestamp in the format" in refusal(deleted, path, tmp_path / "c.csv",
+                                                   replace_range=True)
+    assert command("decompress", path, "-o", "-").endswith("24,1\n2024-10-27,25,1\n")
 
 
 def test_a_minimum_is_not_a_minute(tmp_path):

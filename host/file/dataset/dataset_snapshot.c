@@ -137,8 +137,8 @@ static int check_journals(struct qres_dataset *dataset, struct fault *fault) {
 /* ---- replaced files ----------------------------------------------------- */
 
 /*
- * An undo brings an inode back, and a new file may reuse its number. Both change
- * the time of the status alone, whereas an append sets both times alike.
+ * An undo brings an inode back, and a new file may reuse its number. Both
+ * change only the time of the status, whereas an append sets both times alike.
  */
 uint64_t dataset_identify(const char *path) {
     struct platform_status status;

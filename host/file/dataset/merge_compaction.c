@@ -10,7 +10,7 @@
 #include "qres/hash.h"
 #include "wall_clock.h"
 
-/* Bytes. They bound what a daily compaction, or a later correction, rewrites. */
+/* Bytes. They bound what a daily compaction or a later correction rewrites. */
 #define SMALL_SIZE_MAX  (UINT64_C(4) << 20)
 #define JOINED_SIZE_MAX (UINT64_C(16) << 20)
 #define DAY_NS          (86400 * MERGE_SECOND_NS)

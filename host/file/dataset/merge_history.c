@@ -56,7 +56,7 @@ static int commit_change(struct merge_job *merge,
         output_commit(&merge->out, fault) != QRES_OK) {
         struct dataset_stamp now;
 
-        /* The old file must stay somewhere, even if it could not be put back. */
+        /* The old file must stay somewhere, even if it was not put back. */
         if (version_stamp_path(place, &now, &(struct fault){0}) == QRES_OK &&
             !stamps_equal(now, merge->stamp)) {
             (void)platform_unlink(name);

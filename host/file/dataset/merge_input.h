@@ -111,7 +111,7 @@ struct merge_bypass {
 
 /* The lines above the rows of the text that a known file restores. */
 struct qres_head_choice merge_head_of(const struct qres_file *file);
-/* Writes that text to a scratch file, new if its `fd` is -1. Close it always. */
+/* Writes that text to a scratch file, new if `fd` is -1. Always close it. */
 int merge_restore_text(const struct qres_file *file, struct output *scratch,
                        struct fault *fault);
 /* Its last line, if that qualifies. Returns 0 or QRES_E_MEMORY. */

@@ -523,7 +523,7 @@ static size_t count_inputs_beside_target(const struct merge_job *merge,
     return count;
 }
 
-/* A program names its files itself, so a second one is probably a correction. */
+/* A program names its files itself, so a second one is likely a correction. */
 int merge_list_targets(struct merge_job *merge) {
     struct merge_request *request = &merge->request;
     const struct qres_merge_plan *plan = &request->plan;

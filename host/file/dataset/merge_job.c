@@ -455,7 +455,7 @@ static int run_merge_step(struct merge_job *merge,
     files_enter(&locale);
     (void)fault_code(&merge->fault, step(merge));
     files_leave(&locale);
-    /* Only a directory's merge retries after another writer has come between. */
+    /* Only a directory's merge retries if another writer has come between. */
     if (merge->fault.result == QRES_E_STATE) {
         merge->fault.result = QRES_E_IO;
     }

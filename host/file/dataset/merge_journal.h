@@ -29,14 +29,14 @@ struct kept_version {
     struct version_effect effect;
 };
 
-struct history_entry {
+struct kept_entry {
     char *path; /* of the file that was changed */
     struct kept_version version;
     uint64_t size; /* of the version */
 };
 
 /* The versions of a file or below a directory, the latest change first. */
-ARRAY_STRUCT(history, struct history_entry);
+ARRAY_STRUCT(history, struct kept_entry);
 
 /* Where a version of the file `path` is kept. Returns `out`. */
 char *version_path(char out[STATE_PATH_SIZE], const char *path,

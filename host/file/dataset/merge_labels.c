@@ -107,7 +107,7 @@ static int choose_labels(struct label_search *search) {
             RETURN_IF_ERROR(add_label(search, i));
         }
     }
-    /* The simplest column that separates the rows of a timestamp, as a depth. */
+    /* The simplest column that separates the rows of one time, as a depth. */
     for (uint32_t i = tells_rows_apart(search, COLUMN_NONE) ? count : 0;
          i < count; i++) {
         if (search->distinct[i] != 0 &&

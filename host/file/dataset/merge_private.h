@@ -145,7 +145,7 @@ bool merge_are_in_one_table(const char *a, const char *b);
 struct qres_options merge_relay_options(struct merge_job *merge);
 /* The sum of dataset_identify over the inputs that are not the target. */
 uint64_t merge_identify_inputs(const struct merge_job *merge);
-/* Sets `root` and `listed` if the request deletes from each of several files. */
+/* Sets `root` and `listed` if a request deletes from each of several files. */
 int merge_list_targets(struct merge_job *merge);
 /* Refuses a file or directory in the archive of a recorder. */
 int merge_refuse_recorded(struct merge_job *merge, const char *path);

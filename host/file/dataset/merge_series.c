@@ -23,7 +23,7 @@ static int add_column(struct merge_series *series, struct merge_job *merge,
     (void)snprintf(series->names + used, sizeof series->names - used, "%s%s",
                    used != 0 ? "," : "", name);
     return ARRAY_PUSH(&series->columns,
-                      (struct series_column){name, field->kind == QRES_TEXT});
+                      (struct series_label){name, field->kind == QRES_TEXT});
 }
 
 static const char *name_field(const void *file, uint32_t field) {

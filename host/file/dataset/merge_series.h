@@ -13,7 +13,7 @@
 struct merge_job;
 struct merge_row;
 
-struct series_column {
+struct series_label {
     const char *name;
     bool is_text; /* otherwise equal values are one key, such as 7 and 7.0 */
 };
@@ -35,7 +35,7 @@ ARRAY_STRUCT(series_instants, struct series_instant);
 
 /* Zeroed: no key columns, and no new rows. */
 struct merge_series {
-    ARRAY(struct series_column) columns;
+    ARRAY(struct series_label) columns;
     /*
      * The user has named the columns. Otherwise they are labels, which select
      * no rows, but refuse a merge that would remove those of another sensor.

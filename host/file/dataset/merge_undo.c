@@ -71,8 +71,8 @@ static size_t count_shared_rows(const char *first, const char *path,
     return count;
 }
 
-/* Rows that it already shares with the current file are not the undo's doing. */
-static bool repeats_version(const struct history_entry *entry, const char *path,
+/* Rows that it already shares with the current file are no reason to refuse. */
+static bool repeats_version(const struct kept_entry *entry, const char *path,
                             const char *prior) {
     char kept[STATE_PATH_SIZE];
 
@@ -103,7 +103,7 @@ static int check_other_file(struct restoration *task, const char *path) {
     (void)dataset_extend_span(file, &span, &(struct fault){0});
     qres_file_close(file);
     for (size_t i = 0; span.known != 0 && i < task->count; i++) {
-        const struct history_entry *entry = &task->history.items[i];
+        const struct kept_entry *entry = &task->history.items[i];
         const struct version_effect *effect = &entry->version.effect;
         bool is_known = effect->action != QRES_CHANGE_UNKNOWN;
         bool overlaps =
@@ -133,7 +133,7 @@ static int check_doubling(struct restoration *task) {
     bool has_returning_rows = false;
 
     for (size_t i = 0; i < task->count; i++) {
-        const struct history_entry *entry = &task->history.items[i];
+        const struct kept_entry *entry = &task->history.items[i];
 
         has_returning_rows |= returns_rows(&entry->version.effect);
         if (name_table_add(&task->own, qres_cell_of(entry->path)) ==
@@ -161,7 +161,7 @@ static int check_doubling(struct restoration *task) {
 /* ---- restoring ---------------------------------------------------------- */
 
 static int add_restored_file(struct restoration *task,
-                             const struct history_entry *entry) {
+                             const struct kept_entry *entry) {
     struct merge_job *merge = task->merge;
     struct journal_entry step = {.effect = entry->version.effect};
     const char *path = entry->path;
@@ -193,7 +193,7 @@ static int add_restored_file(struct restoration *task,
 }
 
 static int switch_back(struct restoration *task) {
-    const struct history_entry *entry = task->history.items;
+    const struct kept_entry *entry = task->history.items;
     char kept[STATE_PATH_SIZE];
 
     if (task->merge->root != NULL) {

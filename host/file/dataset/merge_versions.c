@@ -120,8 +120,8 @@ static int add_file_versions(struct history *history, const char *path) {
             !platform_is_same_file(&status, &current) &&
             ((parent.mode & ANYONE_WRITES) == 0 || !exists ||
              status.owner == current.owner)) {
-            result = ARRAY_PUSH(history, (struct history_entry){
-                                             strdup(path), found, status.size});
+            result = ARRAY_PUSH(
+                history, (struct kept_entry){strdup(path), found, status.size});
         }
     }
     dir_list_close(&list);
@@ -129,8 +129,8 @@ static int add_file_versions(struct history *history, const char *path) {
 }
 
 static int compare_changes(const void *left, const void *right) {
-    const struct history_entry *a = left;
-    const struct history_entry *b = right;
+    const struct kept_entry *a = left;
+    const struct kept_entry *b = right;
     int order = compare_u64s(&b->version.change, &a->version.change);
 
     return order != 0 ? order : strcmp(a->path, b->path);

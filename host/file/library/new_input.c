@@ -19,13 +19,13 @@ static int64_t read_new_rows(void *context, uint64_t offset, void *out,
                : -1;
 }
 
-struct qres_file *new_rows_open(const struct input *in,
+struct qres_file *new_rows_open(struct input *in,
                                 const struct qres_options *options, bool is_new,
                                 struct fault *fault) {
     struct qres_options own = *options;
 
     own.read = read_new_rows;
-    own.context = (void *)(uintptr_t)in;
+    own.context = in;
     own.size = in->size;
     return (is_new ? files_open_new_rows : files_open)(in->name, &own, fault);
 }
@@ -62,7 +62,7 @@ static bool starts_alike(const struct new_rows *rows, const struct input *in,
     return is_alike;
 }
 
-int new_rows_read(struct new_rows *rows, const struct input *in,
+int new_rows_read(struct new_rows *rows, struct input *in,
                   const struct qres_options *options, bool reads_all,
                   struct fault *fault) {
     struct fault unread = {0};

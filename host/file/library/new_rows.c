@@ -451,7 +451,7 @@ static int convert_time(struct row_converter *converter, struct time_job *job,
            misfits == 0;
     is_read = time_cells_read(job->from.format, cells, job->from.count, false,
                               &moment, &misfits) == TIME_KNOWN;
-    /* Cells that keep the target's reading cannot be mixed with converted ones. */
+    /* Cells in the target's reading cannot be mixed with converted ones. */
     job->has_rival |= fits && is_read && stored.clock_ns != moment.clock_ns;
     if (job->has_rival && job->has_converted) {
         return fault_set(converter->fault, QRES_E_ARG,

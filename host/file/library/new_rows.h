@@ -38,14 +38,14 @@ int new_rows_convert(struct new_rows *rows, struct fault *fault);
  * The same for a seekable text or file, which becomes `input`. Unless its first
  * lines differ from the target or `reads_all` is set, the rest is not read.
  */
-int new_rows_read(struct new_rows *rows, const struct input *in,
+int new_rows_read(struct new_rows *rows, struct input *in,
                   const struct qres_options *options, bool reads_all,
                   struct fault *fault);
 /*
  * Like files_open, or files_open_new_rows if `is_new`, for a seekable input
  * that outlives the file.
  */
-struct qres_file *new_rows_open(const struct input *in,
+struct qres_file *new_rows_open(struct input *in,
                                 const struct qres_options *options, bool is_new,
                                 struct fault *fault);
 /* Also closes `input`. */
