@@ -59,12 +59,13 @@ def correct_rows(command: str) -> Iterator[str]:
     duckdb.from_df(table).write_csv("table.csv")
     whole = run_ms(command, "compress -q table.csv")
     yield f"| Compress {os.path.getsize('table.csv') / 1e6:.0f} MB | {whole:.0f} | |"
-    for name, rows in (("adjacent", table[ROWS // 2:][:10]),
-                       ("scattered", table[::ROWS // 10])):
+    for name, rows in (("adjacent rows, first change", table[ROWS // 4:][:10]),
+                       ("adjacent rows", table[ROWS // 2:][:10]),
+                       ("scattered rows", table[::ROWS // 10])):
         duckdb.from_df(rows.assign(**{rows.columns[1]: 0.25})).write_csv("fix.csv")
         spent = run_ms(command, "merge -q table.qres fix.csv --update")
-        share = figures.checked(f"the share of {name} rows", spent / whole, SHARE_MAX)
-        yield f"| Correct ten {name} rows | {spent:.0f} | {share} |"
+        share = figures.checked(f"the share of {name}", spent / whole, SHARE_MAX)
+        yield f"| Correct ten {name} | {spent:.0f} | {share} |"
 
 
 def delete_day(command: str, interval: str, period: str) -> str:
@@ -156,7 +157,8 @@ Times are the CPU time of one run on a shared machine.
 ## Correcting rows of one file
 
 `merge --update` encodes only the row groups that change, so ten scattered rows cost
-ten row groups. The table has {ROWS:,} rows.
+ten row groups. The first change of a file also decodes all of it, to
+[record its source](../../spec/undo.md#3-sources). The table has {ROWS:,} rows.
 
 | Operation | ms | Share of compressing |
 |---|---:|---:|"""

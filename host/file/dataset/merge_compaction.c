@@ -15,6 +15,9 @@
 #define JOINED_SIZE_MAX (UINT64_C(16) << 20)
 #define DAY_NS          (86400 * MERGE_SECOND_NS)
 
+/* A query of a day decodes a whole row group; larger ones save little. */
+#define JOINED_GROUP_ROWS 16384
+
 /* The files of one directory so far, in the order of time. */
 struct compaction_run {
     struct u32_array files; /* to be joined */
@@ -271,9 +274,14 @@ static int compact_files(struct compaction *compaction) {
 }
 
 int directory_compact(struct directory_merge *task) {
+    struct merge_request *request = &task->merge->request;
     struct compaction compaction = {.task = task};
-    int result = compact_files(&compaction);
+    int result;
 
+    if (request->group_rows == 0) {
+        request->group_rows = JOINED_GROUP_ROWS;
+    }
+    result = compact_files(&compaction);
     for (size_t i = 0; i < compaction.runs.count; i++) {
         ARRAY_FREE(&compaction.runs.items[i].files);
     }
