@@ -308,6 +308,7 @@ def a_grown_source_brings_no_removed_row_back(root):
                 qres(root, f"append {target} {path}/1.csv")
                 qres(root, f"compress -r {path}")
                 assert hours(root, path) == [*range(20), *range(30, end)], (case, end)
+        assert len(history(root, path)) == 1 + compacts
 
 
 def the_daily_compression_keeps_appended_rows(root):

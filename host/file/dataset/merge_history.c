@@ -102,8 +102,7 @@ static int commit_in_place(struct merge_job *merge, struct history *history) {
         merge->result.changed_files = 0;
         return QRES_OK;
     }
-    return undo == QRES_UNDO_KEEP || (merge_changes_rows(merge) &&
-                                      !merge->request.adds_columns_only)
+    return undo == QRES_UNDO_KEEP || merge_is_recorded(merge)
                ? commit_change(merge, history)
                : commit_repack(merge, history, before);
 }

@@ -39,6 +39,11 @@ bool merge_changes_rows(const struct merge_job *merge) {
            merge->result.row_count != merge->first->info.row_count;
 }
 
+bool merge_is_recorded(const struct merge_job *merge) {
+    return merge_changes_rows(merge) && !merge->request.adds_columns_only &&
+           merge->request.unfinished_row == 0;
+}
+
 static const char *find_removal_problem(const struct merge_request *request) {
     const struct qres_merge_plan *plan = &request->plan;
     bool has_range = plan->start != NULL || plan->stop != NULL;
@@ -319,8 +324,6 @@ static int open_merge_target(struct merge_job *merge) {
 /* See spec/undo.md 3. An append that rewrites the file keeps its note. */
 static int write_sources(struct merge_job *merge) {
     const struct qres_buffer *given = merge_share_of(merge)->sources;
-    bool changes =
-        merge_changes_rows(merge) && !merge->request.adds_columns_only;
     struct qres_buffer note = {0};
     struct input written;
     int result = QRES_OK;
@@ -329,8 +332,8 @@ static int write_sources(struct merge_job *merge) {
         return QRES_OK;
     }
     if (given == NULL && merge->is_in_place && merge->inputs[0].is_target) {
-        result =
-            sources_collect(merge->first, "", changes, &note, &merge->fault);
+        result = sources_collect(merge->first, "", merge_is_recorded(merge),
+                                 &note, &merge->fault);
     }
     if (result == QRES_OK) {
         result = output_reread(&merge->out, &written, &merge->fault);

@@ -158,6 +158,8 @@ int merge_note_spelling(struct merge_job *merge,
                         const char *name);
 /* After the result is written: whether it is more than a repack. */
 bool merge_changes_rows(const struct merge_job *merge);
+/* The same, unless the merge only prepares the file for an append. */
+bool merge_is_recorded(const struct merge_job *merge);
 /* Keeps a warning until the commit. Returns 0 or QRES_E_MEMORY. */
 int merge_notice(struct merge_job *merge, const char *format, ...)
     PRINTF_LIKE(2, 3);
