@@ -335,10 +335,14 @@ def a_part_of_a_change_is_undone_on_request(root):
     refused(root, "merge arc --undo --force", 4, "removed or renamed")
 
 
-def empty_rows_and_contradictions_remove_nothing(root):
+def corrections_as_spreadsheets_save_them(root):
     archive(root)
     put(root, "fix.csv", HEAD + f"{stamp(5)},0.25\n,\n\n")
     assert merge(root, "arc fix.csv --update")["deleted_rows"] == 1
+    put(root, "fix.csv", f"TIME,V,\n{stamp(6)},0.75,\n")
+    assert merge(root, "arc fix.csv --update")["deleted_rows"] == 1
+    assert table(root)[5:7] == [{"time": stamp(5), "v": 0.25},
+                                {"time": stamp(6), "v": 0.75}]
     refused(root, "merge arc --delete --where v=1.5 --where v=2.5", 2, "one value at")
 
 
@@ -478,7 +482,7 @@ CASES = (
     a_grown_source_brings_no_removed_row_back,
     the_daily_compression_keeps_appended_rows,
     a_part_of_a_change_is_undone_on_request,
-    empty_rows_and_contradictions_remove_nothing,
+    corrections_as_spreadsheets_save_them,
     compaction_keeps_the_rows_and_can_be_undone,
     compaction_leaves_other_sensors_and_dialects,
     compacted_files_are_not_made_again,

@@ -608,6 +608,18 @@ static int find_key_sources(struct input_router *router,
                            &routes->merge->fault);
 }
 
+/* The name as the file writes it, if that differs only in case. */
+static const char *spell_name(const struct qres_file *file, const char *name) {
+    uint32_t field = merge_find_key_field(file, name);
+
+    for (uint64_t i = 0; i < file->info.field_count; i++) {
+        if (strcmp(file->fields[i].name, name) == 0) {
+            return name;
+        }
+    }
+    return field != COLUMN_NONE ? file->fields[field].name : name;
+}
+
 static int divide_input(struct input_router *router, struct qres_file **file,
                         struct u32_array *fields) {
     struct routes *routes = router->routes;
@@ -630,17 +642,17 @@ static int divide_input(struct input_router *router, struct qres_file **file,
 
     dataset_mute(&muted);
     muted.memory_max = 0; /* it limits the sort, not a row group */
+    muted.hints = merge_survey(router->path).is_stored ? NULL : muted.hints;
+    *file = files_open_new_rows(router->path, &muted, &merge->fault);
+    RETURN_IF_ERROR(merge->fault.result);
+    RETURN_IF_ERROR(files_know(*file, &merge->fault));
     if (routes->keys.count != 0 || merge->series->columns.count != 0) {
-        muted.hints = merge_survey(router->path).is_stored ? NULL : muted.hints;
-        *file = files_open_new_rows(router->path, &muted, &merge->fault);
-        RETURN_IF_ERROR(merge->fault.result);
-        RETURN_IF_ERROR(files_know(*file, &merge->fault));
         RETURN_IF_ERROR(find_key_sources(router, *file, fields));
         RETURN_IF_ERROR(series_walk_open(&router->series, merge, *file));
     }
     /* A few corrections are no basis for choosing the timestamp columns. */
     if (request.options.time == NULL && routes->time_name[0] != '\0') {
-        request.options.time = routes->time_name;
+        request.options.time = spell_name(*file, routes->time_name);
     }
     if (request.options.time_format == NULL && routes->time_format[0] != '\0') {
         request.options.time_format = routes->time_format;

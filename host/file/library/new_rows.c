@@ -162,11 +162,13 @@ static int match_new_names(struct row_converter *converter) {
     }
     /* A delimiter at the end of each line is no column. */
     converter->is_dropped[count - 1] |=
-        converter->rows->needs_layout && is_text_table(input) &&
-        converter->columns[count - 1] == COLUMN_NONE &&
+        (converter->rows->needs_layout || converter->rows->is_correction) &&
+        is_text_table(input) && converter->columns[count - 1] == COLUMN_NONE &&
         written_name(input, count - 1).size == 0 &&
         file_meanings_of(&input->printer.meanings, count - 1)->kind ==
             QRES_MEANING_EMPTY;
+    converter->differs |=
+        converter->rows->is_correction && converter->is_dropped[count - 1];
     if (index != COLUMN_NONE && converter->columns[index] == COLUMN_NONE) {
         converter->is_dropped[index] = true;
     }
