@@ -16,7 +16,7 @@ import polars as pl
 import pyarrow as pa
 import pyarrow.parquet as pq
 import qres
-from frame_checks import noticed, run_module
+from frame_checks import noticed, rejected, run_module
 
 TIMES = pd.date_range("2025-06-13", periods=48, freq="h")
 LATER = TIMES + pd.Timedelta(days=100)
@@ -634,8 +634,8 @@ def test_invalid_hours_are_not_kept_silently(tmp_path):
     command("append", "-f", path, tmp_path / "c.csv")
     for bounds in {"start": "2024-10-27", "stop": "2024-10-28"}, {"stop": "2024-10-23"}:
         assert "do not fit the format" in refusal(deleted, path, **bounds)
-    assert "no timestamp in the format" in refusal(deleted, path, tmp_path / "c.csv",
-                                                   replace_range=True)
+    with rejected(tmp_path, "no timestamp in the format"):
+        deleted(path, tmp_path / "c.csv", replace_range=True)
     assert command("decompress", path, "-o", "-").endswith("24,1\n2024-10-27,25,1\n")
 
 
