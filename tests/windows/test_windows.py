@@ -307,6 +307,8 @@ def changed_files_agree(here):
         assert (here / "windows.qres").read_bytes() == (
             here / "linux.qres"
         ).read_bytes(), step
+    qres(here, "merge", "windows.qres", "--discard-previous")
+    qres(here, "merge", "linux.qres", "--discard-previous")
     assert names_in(here) == ["a.csv", "b.csv", "c.csv", "linux.qres", "windows.qres"]
 
 
