@@ -19,7 +19,7 @@ set(recorder_libraries)
 
 # In the other modules, optimising takes longer than it saves the tests.
 set(hot_modules collections io number csv shape codec batch read row series
-    engine influxql uplink telemetry crypto proof privacy time training)
+    engine influxql uplink telemetry crypto proof privacy time training exact)
 
 foreach(line ${host_layers})
   string(REGEX MATCH "^([a-z/]+): *(.*)$" line "${line}")
@@ -103,7 +103,7 @@ qres_link(client PUBLIC CURL)
 qres_link(forward PRIVATE MOSQUITTO ZLIB)
 qres_link(influxql PRIVATE PCRE2)
 qres_link(member PRIVATE ZLIB)
-foreach(module crypto fleet masking member)
+foreach(module crypto fleet masking member exact)
   qres_link(${module} PRIVATE SODIUM)
 endforeach()
 target_link_libraries(qres_host_monitor PUBLIC ${CMAKE_DL_LIBS})

@@ -25,7 +25,7 @@ foreach(unit ${units})
   # qres uses parts of these modules. The rest would load five more libraries.
   if(NOT QRES_SANITIZE)
     list(FILTER sources EXCLUDE REGEX
-         "/host/(protocol/http|replica/forward|swarm/(crypto|fleet|member))/")
+         "/host/(protocol/http|replica/forward|swarm/(crypto|fleet|member|exact))/")
     list(FILTER sources EXCLUDE REGEX "/child_process\\.c$")
   endif()
   foreach(source ${sources})

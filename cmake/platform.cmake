@@ -18,7 +18,7 @@ string(JOIN "|" full_build_paths
   host/recorder/
   "host/replica/forward/forward_(http|mqtt|sender)"
   "host/swarm/crypto/(link_config|node_keys|public_sum|ristretto|sodium_)"
-  "host/swarm/(fleet|history|masking|member|proof)/")
+  "host/swarm/(fleet|history|masking|member|exact|proof)/")
 
 # Removes the sources that this build does not compile from a list of
 # paths that are relative to the root of the tree.

@@ -11,18 +11,39 @@
 
 enum {
     TRAINING_UNSIGNED_SIZE = QRES_TRAINING_SIZE - QRES_SIGNATURE_SIZE,
+    LANE_BITS_MAX = 126,
     TRAINING_AT_SWARM = sizeof TRAINING_CONTEXT - 1,
     TRAINING_AT_FIELDS = TRAINING_AT_SWARM + QRES_SWARM_ID_SIZE,
     TRAINING_MESSAGE_SIZE = TRAINING_AT_FIELDS + TRAINING_UNSIGNED_SIZE
 };
 
 static int has_known_methods(const struct qres_training *training) {
-    return training->projection <= QRES_PROJECTION_FIXED &&
+    return (training->projection <= QRES_PROJECTION_FIXED ||
+            qres_training_has_payloads(training)) &&
            training->rule <= QRES_RULE_MEAN;
+}
+
+static int is_valid_exact(const struct qres_training *training,
+                          const struct qres_swarm_policy *policy) {
+    static const uint8_t zeros[sizeof training->seed];
+    int has_groups = qres_training_has_groups(training);
+
+    return qres_policy_is_extended(policy) && training->weights != 0 &&
+           training->weights <= QRES_TRAINING_WEIGHTS_MAX &&
+           training->coefficients == QRES_COEFFICIENTS_ALL &&
+           (has_groups || training->change_bits == 0) &&
+           training->gain <= (has_groups ? LANE_BITS_MAX : 0) &&
+           memcmp(training->seed, zeros, sizeof zeros) == 0 &&
+           training->momentum == 0 &&
+           training->rule ==
+               (training->faults == 0 ? QRES_RULE_MEAN : QRES_RULE_CLIPPED);
 }
 
 static int has_valid_projection(const struct qres_training *training,
                                 const struct qres_swarm_policy *policy) {
+    if (qres_training_has_payloads(training)) {
+        return is_valid_exact(training, policy);
+    }
     if (training->coefficients == QRES_COEFFICIENTS_ALL) {
         return qres_policy_is_chained(policy) &&
                training->projection == QRES_PROJECTION_FIXED &&
@@ -53,7 +74,8 @@ static int has_valid_bits(const struct qres_training *training,
                (qres_policy_is_chained(policy) &&
                 training->coefficients != QRES_COEFFICIENTS_ALL);
     }
-    return training->change_bits >= 2 && training->change_bits <= 8;
+    return qres_training_has_payloads(training) ||
+           (training->change_bits >= 2 && training->change_bits <= 8);
 }
 
 static int has_valid_encoding(const struct qres_training *training,

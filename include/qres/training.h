@@ -41,6 +41,9 @@ extern "C" {
 #define QRES_MASKED_DATAGRAM_MIN 1200 /* lower limit of policy.datagram */
 #define QRES_MASKED_NORM_MAX     (INT32_MAX - 15)
 
+/* The most weights of a policy with QRES_PROJECTION_ARRAYS. */
+#define QRES_TRAINING_WEIGHTS_MAX 67108864
+
 #define QRES_METRICS_MAX 8 /* upper limit of qres_policy_metrics() */
 
 /* With 0, the library is smaller, and an extended policy is unsupported. */
@@ -54,8 +57,13 @@ extern "C" {
 
 /* How the coefficients relate to the weights: spec/projection.md. */
 enum qres_projection_kind {
-    QRES_PROJECTION_NONE, /* they are the weights, which start at 0 */
-    QRES_PROJECTION_FIXED /* seeded buckets and signs */
+    QRES_PROJECTION_NONE,  /* they are the weights, which start at 0 */
+    QRES_PROJECTION_FIXED, /* seeded buckets and signs */
+    /*
+     * An exact policy (spec/exact_steps.md): arrays are averaged in their own
+     * types. Only qresd can take part. change_bits is 0 or QRES_MASKED_BITS.
+     */
+    QRES_PROJECTION_ARRAYS
 };
 
 /* The model and the parameters of training. The authority signs it. */
@@ -75,13 +83,21 @@ struct qres_training {
     uint8_t is_masked;     /* 1: updates are means from secure aggregation */
 };
 
+/* Returns 1 for an exact policy, whose models travel as payloads. */
+static inline int
+qres_training_has_payloads(const struct qres_training *training) {
+    return QRES_HAVE_EXTENDED_POLICY &&
+           training->projection == QRES_PROJECTION_ARRAYS;
+}
+
 /* Returns K, the number of coefficients. */
 static inline uint32_t
 qres_training_coefficients(const struct qres_training *training) {
     if (training->coefficients != QRES_COEFFICIENTS_ALL) {
         return training->coefficients;
     }
-    return training->weights < QRES_TRAINING_COEFFICIENTS_MAX
+    return training->weights < QRES_TRAINING_COEFFICIENTS_MAX ||
+                   qres_training_has_payloads(training)
                ? training->weights
                : QRES_TRAINING_COEFFICIENTS_MAX;
 }
@@ -91,6 +107,12 @@ static inline int
 qres_training_has_groups(const struct qres_training *training) {
     return QRES_HAVE_EXTENDED_POLICY &&
            training->change_bits == QRES_MASKED_BITS;
+}
+
+/* Under an exact policy with masks, a lane's unit is 2 to the minus this. */
+static inline int
+qres_training_lane_bits(const struct qres_training *training) {
+    return (int)training->gain;
 }
 
 /* Returns 1 if members run qres/committee.h instead of qres_node. */
