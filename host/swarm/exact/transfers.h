@@ -34,7 +34,7 @@ struct transfer_port {
 /* All transfers of a member, and what it has learned about each path. */
 struct transfers;
 /* One download. */
-struct transfer;
+struct payload_download;
 
 enum transfer_state {
     TRANSFER_RUNNING,
@@ -69,20 +69,20 @@ void transfers_tick(struct transfers *all, uint64_t now_us);
  * Creates a paused download of at most `size_max` bytes into an empty spool,
  * which must outlive it. Returns NULL if memory runs out.
  */
-struct transfer *transfer_open(struct transfers *all,
-                               const struct payload_key *key, size_t size_max,
-                               struct spool *into);
+struct payload_download *transfer_open(struct transfers *all,
+                                       const struct payload_key *key,
+                                       size_t size_max, struct spool *into);
 /* Accepts NULL. */
-void transfer_close(struct transfer *transfer);
+void transfer_close(struct payload_download *transfer);
 
 /*
  * Continues a download from this address, or pauses it for NULL. What has
  * arrived is kept. Repeating the current address has no effect.
  */
-void transfer_set_source(struct transfer *transfer, uint64_t now_us,
+void transfer_set_source(struct payload_download *transfer, uint64_t now_us,
                          const struct qres_address *from);
 
-enum transfer_state transfer_get_state(const struct transfer *transfer,
+enum transfer_state transfer_get_state(const struct payload_download *transfer,
                                        uint64_t now_us);
 
 #endif

@@ -55,6 +55,11 @@ struct swarm_model {
     /* [length] int32_t units, or little-endian binary64 if `is_exact` */
     const void *coefficients;
     bool is_exact;
+    /*
+     * Under an exact policy, `coefficients` is a model of `length` bytes
+     * (spec/exact_steps.md 2). Without any bytes, it is the initial model.
+     */
+    bool has_arrays;
     bool is_packed; /* JSON has the coefficients in base64 */
     uint32_t applied_steps;
     uint32_t parent_height; /* the parent's step plus 1; 0: the initial model */
@@ -88,7 +93,7 @@ static inline uint64_t swarm_binary64_bits(double value) {
 
 /* Returns the bytes of the coefficients of a certified model. */
 static inline size_t swarm_model_values_size(const struct swarm_model *model) {
-    return model->length * (model->is_exact ? 8 : 4);
+    return model->length * (model->has_arrays ? 1 : model->is_exact ? 8 : 4);
 }
 
 /* Returns a coefficient of a certified model, in weights. */
