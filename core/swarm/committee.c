@@ -19,7 +19,7 @@ static size_t place_areas(const struct qres_committee_config *config,
     size_t result =
         qres_committee_layout(config, QRES_TRAINING_MEMBERS_MAX).end;
     size_t is_extended = (size_t)qres_policy_is_extended(&config->policy);
-    size_t work = qres_training_coefficients(training) * sizeof(int32_t) +
+    size_t work = committee_coefficients(training) * sizeof(int32_t) +
                   capacity * (is_extended ? EXACT_WORK_SIZE : 8);
     size_t hash = sizeof(struct qres_blake3) - QRES_TRAINING_DATAGRAM_MIN;
     const size_t sizes[AREA_COUNT] = {
@@ -46,7 +46,10 @@ static size_t place_areas(const struct qres_committee_config *config,
             has_seat * qres_committee_layout(config, capacity).end,
         [AREA_DOWNLOAD] = result,
         [AREA_COEFFICIENTS] =
-            qres_training_coefficients(training) * sizeof(int32_t),
+            qres_training_has_payloads(training)
+                ? sizeof(struct committee_payloads) +
+                      capacity * sizeof(struct payload_term)
+                : committee_coefficients(training) * sizeof(int32_t),
         [AREA_WORK] = work > hash ? work : hash,
         [AREA_DATAGRAM] = config->policy.datagram};
     size_t offset = sizeof(struct qres_committee);
@@ -114,18 +117,20 @@ int qres_committee_is_due(struct qres_committee *member, uint64_t time_us) {
     return time_us <= member->now_us;
 }
 
+/* A shorter step does not make a busy peer respond sooner. */
+uint64_t qres_committee_unit_us(const struct qres_committee *member) {
+    uint64_t period_us = member->config.policy.period_us;
+
+    return (period_us > 1000000 ? period_us : 1000000) / PHASE_COUNT;
+}
+
 int qres_committee_try(struct qres_committee *member,
                        struct committee_retry *retry, unsigned gap) {
-    uint64_t period_us = member->config.policy.period_us;
-    /* A shorter step does not make a busy peer respond sooner. */
-    uint64_t unit_us =
-        (period_us > 1000000 ? period_us : 1000000) / PHASE_COUNT;
-
     if (!qres_committee_is_due(member, retry->due_us)) {
         return 0;
     }
     retry->tries++;
-    retry->due_us = member->now_us + unit_us * gap;
+    retry->due_us = member->now_us + qres_committee_unit_us(member) * gap;
     (void)qres_committee_is_due(member, retry->due_us);
     return 1;
 }
@@ -315,6 +320,9 @@ static unsigned finish_event(struct qres_committee *member) {
                                             member->config.policy.period_us);
     qres_committee_run_fetch(member);
     (void)follow_result(member);
+    if (committee_has_payloads(member)) {
+        qres_committee_run_payloads(member);
+    }
     qres_committee_run_pace(member);
     qres_committee_run_update(member);
     if (committee_is_trusting(member)) {

@@ -92,6 +92,19 @@ static uint32_t *gather_examples(const struct tally *tally,
     return examples;
 }
 
+/* Sums a masked value, and returns the divisor, or 0 if no group reports it. */
+static uint64_t sum_masked(const struct tally *tally,
+                           const struct qres_metric *label) {
+    return qres_committee_sum_values(
+        tally->member, tally->counted,
+        gather_examples(tally, committee_area(tally->member, AREA_WORK)),
+        tally->count, label);
+}
+
+static int has_masked_values(const struct tally *tally) {
+    return committee_masks_values(&tally->member->config.training);
+}
+
 /* Sets the value of a named metric, or returns 0 if too few report it. */
 static int combine_metric(const struct tally *tally,
                           struct qres_metric *metric) {
@@ -101,6 +114,15 @@ static int combine_metric(const struct tally *tally,
         gather_examples(tally, (uint32_t *)(values + tally->count));
     size_t known = 0;
 
+    if (has_masked_values(tally)) {
+        uint64_t total = sum_masked(tally, metric);
+
+        metric->value =
+            total == 0 ? 0
+                       : qres_wide_take_float(&committee_payloads(member)->sum,
+                                              total, FLOAT_BINARY64);
+        return total != 0;
+    }
     for (size_t i = 0; i < tally->count; i++) {
         if (find_metric(metrics_of(member, counted_update(tally, i)),
                         qres_policy_metrics(&member->config.policy), metric)) {
@@ -157,19 +179,20 @@ static int chooses_evaluation(const struct qres_committee *member,
                                          committee_view(member, AREA_RESULT));
 }
 
-static int is_counted(const struct tally *tally, const uint8_t *update) {
-    const struct qres_committee *member = tally->member;
-    unsigned kind = committee_kind_of(member, update);
-
-    if (!tally->is_evaluation) {
-        return kind == QRES_SUBMIT_CHANGE;
-    }
-    return kind == QRES_SUBMIT_EVALUATION &&
+int qres_committee_has_evaluated(const struct qres_committee *member,
+                                 const uint8_t *update) {
+    return committee_kind_of(member, update) == QRES_SUBMIT_EVALUATION &&
            (qres_load32(update +
                         committee_loss_offset(&member->config.training)) !=
                 QRES_LOSS_UNKNOWN ||
             (qres_policy_metrics(&member->config.policy) != 0 &&
              metrics_of(member, update)[0] != 0));
+}
+
+static int is_counted(const struct tally *tally, const uint8_t *update) {
+    return tally->is_evaluation
+               ? qres_committee_has_evaluated(tally->member, update)
+               : committee_kind_of(tally->member, update) == QRES_SUBMIT_CHANGE;
 }
 
 /* Writes the runs, returns their number, and selects the counted updates. */
@@ -207,6 +230,27 @@ static size_t write_contributors(struct tally *tally, uint8_t *result) {
 
 /* ---- the other fields ---------------------------------------------------- */
 
+static uint16_t unmask_error(const struct tally *tally) {
+    uint64_t total = sum_masked(tally, &qres_committee_error_label);
+    int64_t mean;
+
+    if (total == 0) {
+        return UINT16_MAX;
+    }
+    mean = qres_wide_take_integer(&committee_payloads(tally->member)->sum,
+                                  total, 0);
+    return mean >= 0 && mean < UINT16_MAX ? (uint16_t)mean : UINT16_MAX;
+}
+
+static uint32_t unmask_loss(const struct tally *tally) {
+    uint64_t total = sum_masked(tally, &qres_committee_loss_label);
+
+    return total == 0 ? QRES_LOSS_UNKNOWN
+                      : (uint32_t)qres_wide_take_float(
+                            &committee_payloads(tally->member)->sum, total,
+                            FLOAT_BINARY32);
+}
+
 static uint16_t find_median_error(const struct tally *tally) {
     int32_t *errors = committee_area(tally->member, AREA_WORK);
     struct qres_committee_model parent;
@@ -214,6 +258,9 @@ static uint16_t find_median_error(const struct tally *tally) {
     if (tally->is_evaluation || tally->count == 0) {
         (void)qres_committee_get_model(tally->member, &parent);
         return parent.error;
+    }
+    if (has_masked_values(tally)) {
+        return unmask_error(tally);
     }
     for (size_t i = 0; i < tally->count; i++) {
         errors[i] = qres_load16(counted_update(tally, i));
@@ -229,8 +276,8 @@ static const uint32_t *weigh_contributors(const struct tally *tally) {
     if (!committee_is_trusting(tally->member)) {
         return NULL;
     }
-    weights += qres_training_coefficients(&tally->member->config.training) +
-               tally->listed;
+    weights +=
+        committee_coefficients(&tally->member->config.training) + tally->listed;
     qres_contribution_weigh(gather_examples(tally, weights), tally->count);
     return weights;
 }
@@ -241,6 +288,9 @@ static uint32_t combine_losses(const struct tally *tally) {
     const uint32_t *weights = weigh_contributors(tally);
     size_t known = 0;
 
+    if (has_masked_values(tally)) {
+        return unmask_loss(tally);
+    }
     for (size_t i = 0; i < tally->count; i++) {
         losses[i] = qres_load32(counted_update(tally, i) + offset);
         known += (size_t)qres_loss_is_finite(losses[i]);
@@ -292,7 +342,7 @@ static void write_fields(struct tally *tally, uint8_t *result) {
     qres_store16(result + RESULT_AT_DEPTH, (uint16_t)depth);
 }
 
-/* Returns 0 if a masked swarm has no delta. */
+/* Returns 0 if a masked swarm has no delta, or the host cannot compute it. */
 static int write_delta(const struct tally *tally, uint8_t *delta) {
     struct qres_committee *member = tally->member;
     const struct qres_training *training = &member->config.training;
@@ -306,10 +356,16 @@ static int write_delta(const struct tally *tally, uint8_t *delta) {
         member->height == 0 || training->momentum == 0 ? NULL : previous;
 
     if (tally->is_evaluation ||
-        (tally->count == 0 && committee_is_exact(training))) {
+        (tally->count == 0 &&
+         (committee_is_exact(training) || committee_has_payloads(member)))) {
         memcpy(delta, previous, committee_delta_size(training));
     } else if (tally->count == 0) {
         memset(delta, 0, committee_delta_size(training));
+    } else if (committee_has_payloads(member)) {
+        return qres_committee_combine_payloads(
+            member, tally->counted,
+            gather_examples(tally, (uint32_t *)changes.work), tally->count,
+            delta);
     } else if (committee_is_exact(training)) {
         (void)gather_examples(tally, (uint32_t *)changes.work);
         qres_exact_aggregate(training, &changes, previous, delta);
@@ -334,6 +390,11 @@ int qres_committee_compute(struct qres_committee *member, size_t count,
 
     QRES_ASSERT(count >= 1 && count <= member->config.capacity);
     write_fields(&tally, result);
+    /* With fewer changes, the malicious ones could be the majority. */
+    if (!tally.is_evaluation && tally.count != 0 &&
+        tally.count < committee_quorum(&member->config.training)) {
+        return 0;
+    }
     if (!write_delta(&tally,
                      result + qres_committee_layout_of(member, result).delta)) {
         return 0;

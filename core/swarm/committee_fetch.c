@@ -6,7 +6,7 @@
  * One result is fetched at a time. A source that stalls or sends an invalid
  * result gets strikes, and any peer with fewer replaces it.
  */
-#include "committee_state.h"
+#include "committee_groups.h"
 
 enum {
     FETCH_TRIES = 14,
@@ -41,7 +41,7 @@ static int follow_source(struct qres_committee *member, uint32_t height) {
 
     member->download_height = height;
     return gained * FETCH_RESULTS_MAX >=
-           qres_training_coefficients(&member->config.training);
+           committee_coefficients(&member->config.training);
 }
 
 static void start_download(struct qres_committee *member,
@@ -72,6 +72,9 @@ static int is_trickling(const struct qres_committee *member,
         alternative->strikes >= STRIKES_INVALID) {
         return 0;
     }
+    if (committee_has_payloads(member)) {
+        return download->steps >> alternative->strikes >= 2;
+    }
     if (member->carry.parent == 0 && held > member->carry.size) {
         held -= member->carry.size;
     }
@@ -86,7 +89,7 @@ static int replaces_source(struct qres_committee *member,
 
     if (source == message->peer) {
         return message->height > member->download_height &&
-               !is_downloaded(member);
+               (!is_downloaded(member) || committee_has_payloads(member));
     }
     return source == NULL ||
            message->peer->strikes + margin < source->strikes ||
@@ -270,6 +273,7 @@ static int check_download(struct qres_committee *member) {
     uint8_t *result = committee_area(member, AREA_DOWNLOAD);
     struct committee_peer *source;
     struct committee_layout at;
+    uint8_t had_seen_quorum = member->has_seen_quorum;
 
     if (!qres_committee_is_well_formed(member, result, download->size) ||
         qres_load32(result) != member->download_height ||
@@ -293,6 +297,18 @@ static int check_download(struct qres_committee *member) {
         return 0;
     }
     source = qres_committee_find(member, download->source);
+    if (committee_has_payloads(member)) {
+        enum payload_state state = qres_committee_fetch_model(member, result);
+
+        if (source != NULL && member->is_download_candidate) {
+            source->cannot_serve = state == PAYLOAD_STALLED;
+        }
+        if (state != PAYLOAD_READY) {
+            /* A result whose model is withheld must not make it abstain. */
+            member->has_seen_quorum = had_seen_quorum;
+            return state != PAYLOAD_INVALID;
+        }
+    }
     if (source != NULL && source->strikes != 0) {
         source->strikes--;
     }
@@ -308,6 +324,9 @@ static int check_download(struct qres_committee *member) {
         qres_committee_lists(member, result, self->number);
     qres_committee_adopt(member, result);
     qres_committee_announce(member, 0);
+    if (committee_has_payloads(member)) { /* the source may be holding steps */
+        qres_committee_send_status(member, &download->from);
+    }
     return 1;
 }
 

@@ -145,11 +145,19 @@ static int offers_training(const struct qres_committee *member,
 
 int qres_committee_is_complete(const struct qres_committee *member,
                                const struct committee_mate *mate) {
+    int is_evaluation = committee_has_payloads(member) &&
+                        mate->offer[0] == QRES_SUBMIT_EVALUATION;
+
     for (unsigned i = 0; i < mate->size; i++) {
-        if (!committee_has_holder(member, mate, i) ||
-            !offers_training(member, committee_holder(member, mate, i)) ||
-            qres_committee_is_revoked(
-                member, committee_holder(member, mate, i)->number)) {
+        const struct committee_peer *holder;
+
+        if (!committee_has_holder(member, mate, i)) {
+            return 0;
+        }
+        holder = committee_holder(member, mate, i);
+        if (!holder->step.has_offer ||
+            offers_evaluation(member, holder) != is_evaluation ||
+            qres_committee_is_revoked(member, holder->number)) {
             return 0;
         }
     }
@@ -213,12 +221,19 @@ static enum group_state find_state(struct qres_committee *member,
                                : GROUP_IDLE;
 }
 
-static void note_roll(struct qres_committee *member, const uint8_t *roll) {
-    struct group_report *report = &committee_masks(member)->report;
+static void note_roll(struct qres_committee *member, const uint8_t *roll,
+                      int is_inviting) {
+    struct committee_masks *masks = committee_masks(member);
+    struct group_report *report = &masks->report;
 
     for (unsigned i = 0; i < report->place.size; i++, roll += ROLL_ENTRY_SIZE) {
         report->holders[i] = qres_load32(roll);
         report->states[i] = roll[4] <= GROUP_CORRUPT ? roll[4] : GROUP_READY;
+        /* Only these two states can lead to the offer of an evaluation. */
+        if (is_inviting && roll[4] != GROUP_TRAINING &&
+            roll[4] != GROUP_READY) {
+            masks->step.is_alone = 1;
+        }
     }
     report->rolls++;
 }
@@ -241,7 +256,7 @@ void qres_committee_send_group(struct qres_committee *member,
                           : GROUP_SILENT);
     }
     if (peer == committee_view(member, AREA_PEERS)) {
-        note_roll(member, body);
+        note_roll(member, body, is_inviting);
         return;
     }
     is_inviting = is_inviting && qres_committee_is_complete(member, mate);
@@ -316,7 +331,7 @@ void qres_committee_on_group(struct qres_committee *member,
         member->rejected++;
         return;
     }
-    note_roll(member, message->body);
+    note_roll(member, message->body, (message->pace & PACE_INVITING) != 0);
     if (message->size != roll_size) {
         take_offers(member, message, message->body + roll_size);
     } else if (offers_training(member, self) &&

@@ -1,13 +1,14 @@
 /*
- * committee_groups.h: the state of a member of a swarm with masked groups.
+ * committee_groups.h: the state of a member with masked groups or payloads.
  *
- * Module: swarm. Spec: spec/masked_groups.md.
+ * Module: swarm. Spec: spec/masked_groups.md, spec/exact_steps.md.
  */
 #ifndef QRES_COMMITTEE_GROUPS_H
 #define QRES_COMMITTEE_GROUPS_H
 
 #include "committee_state.h"
 #include "internal/committee_masks.h"
+#include "internal/wide_sum.h"
 
 enum {
     OFFER_AT_WEIGHT = 1,
@@ -33,7 +34,12 @@ struct committee_mate {
 };
 
 /* What the member has decided about its offered change. */
-enum mask_stage { MASK_UNDECIDED, MASK_REFUSED, MASK_ALLOWED };
+enum mask_stage {
+    MASK_UNDECIDED,
+    MASK_REFUSED,
+    MASK_ALLOWED,
+    MASK_ENDED /* the secret is erased */
+};
 
 /* A trusting swarm has no proposals, so this occupies AREA_PROPOSAL. */
 struct committee_masks {
@@ -45,12 +51,35 @@ struct committee_masks {
         uint8_t key[QRES_KEY_SIZE];   /* of a pad, while it is added */
         uint8_t id[QRES_BLAKE3_SIZE]; /* of the offered submission */
         uint8_t stage;                /* enum mask_stage */
+        uint8_t is_alone; /* its group cannot evaluate in this step */
     } step;
     uint8_t id[QRES_BLAKE3_SIZE]; /* of the latest submission */
     uint8_t record[GROUP_RECORD_SIZE];
     uint8_t stored[GROUP_RECORD_SIZE];
     struct committee_mate mates[];
 };
+
+/* An exact policy has no coefficients, so this occupies AREA_COEFFICIENTS. */
+struct committee_payloads {
+    struct committee_payload_port port;
+    struct payload_masking masking; /* secret, while it is applied */
+    struct wide_sum sum;
+    uint64_t largest;    /* as in struct payload_submission */
+    uint32_t held_peer;  /* the last one for whose download steps wait */
+    uint32_t progress;   /* grows while a model arrives */
+    uint8_t is_fetching; /* the model of a verified result */
+    struct payload_term terms[];
+};
+
+static inline struct committee_payloads *
+committee_payloads(struct qres_committee *member) {
+    return committee_area(member, AREA_COEFFICIENTS);
+}
+
+static inline const struct committee_payloads *
+committee_payloads_view(const struct qres_committee *member) {
+    return committee_view(member, AREA_COEFFICIENTS);
+}
 
 static inline struct committee_masks *
 committee_masks(struct qres_committee *member) {
@@ -94,7 +123,10 @@ committee_holder(const struct qres_committee *member,
 void qres_committee_regroup(struct qres_committee *member);
 void qres_committee_note_fault(struct qres_committee *member,
                                enum group_fault fault, uint32_t number);
-/* Whether all holders of a holder's group have offered a training update. */
+/*
+ * Whether all holders of a holder's group have offered a training update, or
+ * all an evaluation that is to be masked.
+ */
 int qres_committee_is_complete(const struct qres_committee *member,
                                const struct committee_mate *mate);
 /* Whether the peer holds a position in a group whose holders are all active. */
@@ -117,10 +149,12 @@ void qres_committee_on_group(struct qres_committee *member,
 
 /* Forgets all offers, and the secret of the member's own. */
 void qres_committee_discard_offers(struct qres_committee *member);
-/* Checks a submission, and copies its change, if any, to AREA_SUBMISSION. */
+/* Checks a submission, and copies its lanes, if any, to AREA_SUBMISSION. */
 int qres_committee_hold_change(struct qres_committee *member,
                                const struct qres_committee_submission *change,
                                unsigned kind);
+/* Derives the secret id of the complete submission. */
+void qres_committee_identify_submission(struct qres_committee *member);
 /* Whether a change that was first sent at `height` is spent in a result. */
 int qres_committee_is_spent(const struct qres_committee *member,
                             const uint8_t *result, uint32_t height);
@@ -133,7 +167,7 @@ void qres_committee_take_offer(struct qres_committee *member,
                                const uint8_t offer[OFFER_SIZE]);
 /* Returns 1 once the member knows what to upload, and may do so. */
 int qres_committee_prepare_upload(struct qres_committee *member);
-/* Masks the change in a copy of the submission, or makes it an abstention. */
+/* Masks a copy of the submission, or removes what it must not reveal. */
 void qres_committee_mask(struct qres_committee *member, uint8_t *update);
 
 /* ---- committee_sums.c ---------------------------------------------------- */
@@ -148,5 +182,44 @@ size_t qres_committee_select_groups(struct qres_committee *member,
 void qres_committee_average_groups(struct qres_committee *member,
                                    const uint16_t *counted,
                                    const uint32_t *weights, size_t count);
+
+/* ---- committee_payloads.c ------------------------------------------------ */
+
+void qres_committee_run_payloads(struct qres_committee *member);
+/* Has the host compute a model, and writes its id. Returns 0 on failure. */
+int qres_committee_combine_payloads(struct qres_committee *member,
+                                    const uint16_t *counted,
+                                    const uint32_t *examples, size_t count,
+                                    uint8_t *id);
+/* Has the host fetch the model of a downloaded and verified result. */
+enum payload_state qres_committee_fetch_model(struct qres_committee *member,
+                                              const uint8_t *result);
+
+/* ---- committee_values.c -------------------------------------------------- */
+
+/* Only the name of a label matters. A metric is its own label. */
+extern const struct qres_metric qres_committee_error_label;
+extern const struct qres_metric qres_committee_loss_label;
+
+/* Whether the loss and the metrics are within the range of their lanes. */
+int qres_committee_can_mask_values(
+    const struct qres_committee_submission *submission,
+    const struct qres_committee_extension *extension);
+/* Removes the loss and the metrics from an update. */
+void qres_committee_omit_values(const struct qres_committee *member,
+                                uint8_t *update);
+/* Replaces the values of an update by masked lanes. */
+void qres_committee_mask_values(struct qres_committee *member, uint8_t *update);
+/* Whether the check lanes of a group, whose updates are held, add up to 0. */
+int qres_committee_pads_cancel(const struct qres_committee *member,
+                               const struct committee_mate *mate);
+/*
+ * Adds a value of the counted peers to the wide sum, and returns their total
+ * weight. That is 0 if no whole group reports the value.
+ */
+uint64_t qres_committee_sum_values(struct qres_committee *member,
+                                   const uint16_t *counted,
+                                   const uint32_t *examples, size_t count,
+                                   const struct qres_metric *label);
 
 #endif

@@ -92,18 +92,18 @@ int qres_committee_hold_change(struct qres_committee *member,
                                const struct qres_committee_submission *change,
                                unsigned kind) {
     const struct qres_training *training = &member->config.training;
-    struct committee_masks *masks = committee_masks(member);
     uint8_t *lanes = (uint8_t *)committee_area(member, AREA_SUBMISSION) + 2;
-    size_t count =
-        kind == QRES_SUBMIT_CHANGE ? qres_training_coefficients(training) : 0;
-    const uint8_t kind_byte = (uint8_t)kind;
-    struct qres_blake3 *hash;
+    size_t count = committee_coefficients(training);
 
-    if (masks->port.random == NULL) {
+    if (committee_masks(member)->port.random == NULL) {
         return QRES_E_ARG;
     }
-    if (count != 0 &&
-        qres_committee_is_spent(member, committee_view(member, AREA_RESULT),
+    if (kind != QRES_SUBMIT_CHANGE) {
+        /* The last change must not reach an upload's buffer. */
+        memset(lanes, 0, count * LANE_SIZE);
+        return QRES_OK;
+    }
+    if (qres_committee_is_spent(member, committee_view(member, AREA_RESULT),
                                 change->sent_height)) {
         return QRES_E_END;
     }
@@ -113,16 +113,28 @@ int qres_committee_hold_change(struct qres_committee *member,
     for (size_t i = 0; i < count; i++) {
         qres_store32(lanes + i * LANE_SIZE, (uint32_t)change->change[i]);
     }
-    if (count == 0) { /* the last change must not reach an upload's buffer */
-        memset(lanes, 0, qres_training_coefficients(training) * LANE_SIZE);
-    }
-    hash = START_GROUP_HASH(member, "qres/1/group-id");
+    return QRES_OK;
+}
+
+void qres_committee_identify_submission(struct qres_committee *member) {
+    const struct qres_training *training = &member->config.training;
+    struct committee_masks *masks = committee_masks(member);
+    const uint8_t *update = committee_view(member, AREA_SUBMISSION);
+    const uint8_t kind = (uint8_t)committee_own_kind(member);
+    struct qres_blake3 *hash = START_GROUP_HASH(member, "qres/1/group-id");
+
     qres_blake3_push(hash, masks->record + RECORD_AT_SALT, SALT_SIZE);
-    qres_blake3_push(hash, &kind_byte, 1);
-    qres_blake3_push(hash, lanes, count * LANE_SIZE);
+    qres_blake3_push(hash, &kind, 1);
+    if (committee_has_payloads(member)) {
+        qres_blake3_push(hash, update,
+                         committee_update_size(&member->config) -
+                             QRES_SIGNATURE_SIZE);
+    } else if (kind == QRES_SUBMIT_CHANGE) {
+        qres_blake3_push(hash, update + 2,
+                         committee_coefficients(training) * LANE_SIZE);
+    }
     qres_blake3_pull(hash, 0, masks->id, sizeof masks->id);
     masks->report.refusal = REFUSAL_NONE;
-    return QRES_OK;
 }
 
 void qres_committee_discard_offers(struct qres_committee *member) {
@@ -144,13 +156,18 @@ int qres_committee_has_stale_offer(const struct qres_committee *member) {
            memcmp(masks->step.id, masks->id, sizeof masks->id) != 0;
 }
 
+static int masks_evaluation(const struct qres_committee *member) {
+    return committee_has_payloads(member) &&
+           committee_own_kind(member) == QRES_SUBMIT_EVALUATION;
+}
+
 void qres_committee_make_offer(struct qres_committee *member) {
     static const uint8_t base[QRES_KEY_SIZE] = {9};
     const struct qres_signer *signer = &member->config.signer;
     struct committee_peer *self = committee_area(member, AREA_PEERS);
     struct committee_masks *masks = committee_masks(member);
     const uint8_t *submission = committee_view(member, AREA_SUBMISSION);
-    const uint8_t *examples =
+    const uint8_t *weight =
         submission + committee_loss_offset(&member->config.training) + 4;
     uint8_t *offer = masks->mates[0].offer;
     uint8_t text[COMMITTEE_SIGNED_SIZE];
@@ -159,12 +176,12 @@ void qres_committee_make_offer(struct qres_committee *member) {
     if (self->step.has_offer) {
         return;
     }
+    if (qres_load32(masks->record) != 0 && !masks_evaluation(member)) {
+        weight = masks->record + RECORD_AT_WEIGHT;
+    }
     memcpy(masks->step.id, masks->id, sizeof masks->id);
     offer[0] = (uint8_t)committee_own_kind(member);
-    memcpy(offer + OFFER_AT_WEIGHT,
-           qres_load32(masks->record) == 0 ? examples
-                                           : masks->record + RECORD_AT_WEIGHT,
-           4);
+    memcpy(offer + OFFER_AT_WEIGHT, weight, 4);
     hash = START_GROUP_HASH(member, "qres/1/group-tag");
     qres_blake3_push(hash, masks->id, sizeof masks->id);
     qres_blake3_push(hash, qres_committee_model_digest(member),
@@ -260,6 +277,10 @@ static int has_zero_change(const struct qres_committee *member) {
     size_t count = qres_training_coefficients(&member->config.training);
     struct group_share share = find_share(member);
 
+    if (committee_has_payloads(member)) {
+        return committee_payloads_view(member)->largest <=
+               (share.total - 1) / share.weight;
+    }
     for (size_t i = 0; i < count; i++) {
         if (weigh_lane(submission + 2 + i * LANE_SIZE, share) != 0) {
             return 0;
@@ -333,14 +354,35 @@ static enum mask_stage apply_rules(struct qres_committee *member) {
     return MASK_ALLOWED;
 }
 
+/* Without its whole group, an evaluation counts only for the quorum. */
+static int prepare_evaluation(struct qres_committee *member) {
+    struct committee_masks *masks = committee_masks(member);
+
+    if (!qres_committee_has_evaluated(
+            member, committee_view(member, AREA_SUBMISSION))) {
+        return 1;
+    }
+    if (qres_committee_is_complete(member, masks->mates)) {
+        masks->step.stage = MASK_ALLOWED;
+        return 1;
+    }
+    if (member->step.rank == 0) {
+        qres_committee_send_group(member, committee_view(member, AREA_PEERS),
+                                  1);
+    }
+    return masks->step.is_alone || masks->mates[0].size == 0;
+}
+
 /* The rules apply again after the wait, because a holder may have changed. */
 int qres_committee_prepare_upload(struct qres_committee *member) {
     const struct committee_peer *self = committee_view(member, AREA_PEERS);
     struct committee_masks *masks = committee_masks(member);
 
-    if (!self->step.has_offer ||
-        committee_own_kind(member) != QRES_SUBMIT_CHANGE) {
-        return self->step.has_offer;
+    if (!self->step.has_offer || masks->step.stage == MASK_ENDED) {
+        return 0;
+    }
+    if (committee_own_kind(member) != QRES_SUBMIT_CHANGE) {
+        return !masks_evaluation(member) || prepare_evaluation(member);
     }
     if (!qres_committee_is_complete(member, masks->mates)) {
         return 0;
@@ -382,8 +424,16 @@ static int derive_pad_key(struct qres_committee *member, unsigned position,
     return 1;
 }
 
-static int add_pad(struct qres_committee *member, unsigned position,
-                   uint8_t *lanes) {
+static void refuse_key(struct qres_committee *member, unsigned position) {
+    struct committee_masks *masks = committee_masks(member);
+
+    masks->step.stage = (uint8_t)refuse_masking(member, REFUSAL_KEY, position);
+    qres_committee_note_fault(member, GROUP_FAULT_OFFER,
+                              masks->report.refused_node);
+}
+
+static void add_pad(struct qres_committee *member, unsigned position,
+                    uint8_t *lanes) {
     struct committee_masks *masks = committee_masks(member);
     size_t size = committee_loss_offset(&member->config.training) - 2;
     uint8_t *pad = committee_area(member, AREA_WORK);
@@ -391,7 +441,8 @@ static int add_pad(struct qres_committee *member, unsigned position,
     uint8_t *key = masks->step.key;
 
     if (!derive_pad_key(member, position, key)) {
-        return 0;
+        refuse_key(member, position);
+        return;
     }
     masks->port.stream(masks->port.context, key, pad, size);
     for (size_t at = 0; at < size; at += LANE_SIZE) {
@@ -400,11 +451,11 @@ static int add_pad(struct qres_committee *member, unsigned position,
     }
     memset(key, 0, QRES_KEY_SIZE);
     memset(pad, 0, size);
-    return 1;
 }
 
-static void weigh_change(struct qres_committee *member, uint8_t *lanes) {
-    struct committee_masks *masks = committee_masks(member);
+static void mask_lanes(struct qres_committee *member, uint8_t *lanes) {
+    const struct committee_masks *masks = committee_masks(member);
+    const struct committee_mate *own = masks->mates;
     size_t count = qres_training_coefficients(&member->config.training);
     struct group_share share = find_share(member);
     uint32_t checks[2];
@@ -415,6 +466,49 @@ static void weigh_change(struct qres_committee *member, uint8_t *lanes) {
     qres_committee_check_lanes(lanes, count, checks);
     qres_store32(lanes + count * LANE_SIZE, checks[0]);
     qres_store32(lanes + (count + 1) * LANE_SIZE, checks[1]);
+    for (unsigned i = 0; i < own->size && masks->step.stage == MASK_ALLOWED;
+         i++) {
+        if (i != own->position) {
+            add_pad(member, i, lanes);
+        }
+    }
+}
+
+static void mask_payload(struct qres_committee *member, uint8_t *update) {
+    struct committee_masks *masks = committee_masks(member);
+    struct committee_payloads *payloads = committee_payloads(member);
+    struct payload_masking *masking = &payloads->masking;
+    struct group_share share = find_share(member);
+    struct qres_blake3 *hash;
+
+    masking->weight = share.weight;
+    masking->total = share.total;
+    hash = START_GROUP_HASH(member, "qres/1/group-dither");
+    qres_blake3_push(hash, masks->id, sizeof masks->id);
+    qres_blake3_pull(hash, 0, masking->dither, sizeof masking->dither);
+    masking->size = masks->mates[0].size;
+    masking->position = masks->mates[0].position;
+    for (unsigned i = 0; i < masking->size; i++) {
+        if (i != masking->position &&
+            !derive_pad_key(member, i, masking->keys[i])) {
+            refuse_key(member, i);
+        }
+    }
+    if (masks->step.stage == MASK_ALLOWED &&
+        committee_own_kind(member) == QRES_SUBMIT_CHANGE &&
+        !payloads->port.publish(payloads->port.context, masking, update + 2)) {
+        masks->step.stage = MASK_REFUSED;
+    }
+    if (masks->step.stage == MASK_ALLOWED) {
+        qres_committee_mask_values(member, update);
+    }
+    memset(masking, 0, sizeof *masking);
+}
+
+static void note_share(struct qres_committee *member) {
+    struct committee_masks *masks = committee_masks(member);
+    struct group_share share = find_share(member);
+
     masks->report.weight = qres_load32(masks->record + RECORD_AT_WEIGHT);
     masks->report.is_dominant =
         share.weight >
@@ -423,25 +517,24 @@ static void weigh_change(struct qres_committee *member, uint8_t *lanes) {
 
 void qres_committee_mask(struct qres_committee *member, uint8_t *update) {
     struct committee_masks *masks = committee_masks(member);
-    const struct committee_mate *own = masks->mates;
+    int is_change = committee_own_kind(member) == QRES_SUBMIT_CHANGE;
 
-    if (committee_kind_of(member, update) != QRES_SUBMIT_CHANGE) {
-        return;
+    if (masks->step.stage == MASK_ALLOWED && is_change) {
+        note_share(member);
     }
-    if (masks->step.stage == MASK_ALLOWED) {
-        weigh_change(member, update + 2);
+    if (masks->step.stage == MASK_ALLOWED && committee_has_payloads(member)) {
+        mask_payload(member, update);
+    } else if (masks->step.stage == MASK_ALLOWED && is_change) {
+        mask_lanes(member, update + 2);
     }
-    for (unsigned i = 0; i < own->size && masks->step.stage == MASK_ALLOWED;
-         i++) {
-        if (i != own->position && !add_pad(member, i, update + 2)) {
-            masks->step.stage = (uint8_t)refuse_masking(member, REFUSAL_KEY, i);
-            qres_committee_note_fault(member, GROUP_FAULT_OFFER,
-                                      masks->report.refused_node);
-        }
-    }
-    if (masks->step.stage != MASK_ALLOWED) {
+    if (masks->step.stage != MASK_ALLOWED && is_change) {
         memset(update, 0, committee_loss_offset(&member->config.training));
         update[committee_kind_offset(&member->config)] = QRES_SUBMIT_ABSTENTION;
     }
+    if (masks->step.stage != MASK_ALLOWED &&
+        (is_change || committee_has_payloads(member))) {
+        qres_committee_omit_values(member, update);
+    }
     memset(masks->step.secret, 0, sizeof masks->step.secret);
+    masks->step.stage = MASK_ENDED;
 }

@@ -24,7 +24,8 @@ enum {
     PACE_ESTIMATE_FACTOR = 3,
     PACE_INVITE_TRIES = 8,
     PACE_GROUP_INVITE_TRIES = 32, /* a group may complete at any time */
-    PACE_HOLD_PHASES = 4
+    PACE_HOLD_PHASES = 4,
+    PACE_PAYLOAD_HOLD_UNITS = 6
 };
 
 static uint64_t limit_time(uint64_t time_us, uint64_t limit_us) {
@@ -174,11 +175,17 @@ static int is_impatient(const struct qres_committee *member) {
     return time_us > member->trainer.submitted_us + find_patience(member);
 }
 
-/* Whether the member makes an early step wait, as if it were training. */
+static int awaits_downloads(const struct qres_committee *member) {
+    return committee_has_payloads(member) && committee_is_trusting(member);
+}
+
+/* Whether the member makes a step wait, as if it were training. */
 static int holds_step(const struct qres_committee *member) {
-    return committee_is_early(member) &&
-           (committee_is_over_budget(member) ||
-            member->now_us < committee_schedule_view(member)->hold_us);
+    if (committee_is_early(member) && committee_is_over_budget(member)) {
+        return 1;
+    }
+    return (committee_is_early(member) || awaits_downloads(member)) &&
+           member->now_us < committee_schedule_view(member)->hold_us;
 }
 
 static enum committee_activity
@@ -257,6 +264,10 @@ void qres_committee_on_pace(struct qres_committee *member,
     unsigned index = qres_committee_rank(member, peer, member->step.index);
     int was_present = peer->step.is_present;
 
+    if (awaits_downloads(member) && message->height == member->height &&
+        peer->number == committee_payloads(member)->held_peer) {
+        committee_schedule(member)->hold_us = 0;
+    }
     if (message->is_same_period) {
         note_pace(member, peer, message->pace);
     }
@@ -279,18 +290,26 @@ void qres_committee_on_pace(struct qres_committee *member,
 
 /* Results could otherwise follow each other faster than it can fetch one. */
 void qres_committee_on_fetch(struct qres_committee *member,
-                             const struct committee_message *message) {
+                             const struct committee_message *message,
+                             uint32_t height) {
+    const struct committee_peer *peer = message->peer;
     uint64_t hold_us =
         member->config.policy.period_us / PHASE_COUNT * PACE_HOLD_PHASES;
 
-    if (committee_has_early_steps(member) &&
-        (message->pace & PACE_ACTIVITY_MASK) != ACTIVITY_IDLE &&
-        (message->pace & PACE_LATE) == 0 && !message->peer->step.is_present &&
-        !qres_committee_lists(member, committee_view(member, AREA_RESULT),
-                              message->peer->number)) {
-        committee_schedule(member)->hold_us =
-            member->now_us + hold_us + PACE_HOLD_MIN_US;
+    if ((message->pace & PACE_ACTIVITY_MASK) == ACTIVITY_IDLE ||
+        (message->pace & PACE_LATE) != 0 || peer->step.is_present) {
+        return;
     }
+    if (awaits_downloads(member) && height == member->height) {
+        committee_payloads(member)->held_peer = peer->number;
+        hold_us = PACE_PAYLOAD_HOLD_UNITS * qres_committee_unit_us(member);
+    } else if (!committee_has_early_steps(member) || awaits_downloads(member) ||
+               qres_committee_lists(member, committee_view(member, AREA_RESULT),
+                                    peer->number)) {
+        return;
+    }
+    committee_schedule(member)->hold_us =
+        member->now_us + hold_us + PACE_HOLD_MIN_US;
 }
 
 /* ---- as a contributor ---------------------------------------------------- */
@@ -299,7 +318,7 @@ void qres_committee_on_fetch(struct qres_committee *member,
 static int needs_invitation(const struct qres_committee *member) {
     size_t size = committee_update_size(&member->config);
 
-    return committee_is_trusting(member) ||
+    return committee_is_trusting(member) || committee_has_payloads(member) ||
            (committee_is_chained(member) &&
             qres_committee_piece_size(member, COMMITTEE_PUSH, size) < size);
 }
@@ -460,7 +479,8 @@ static struct attendance count_members(const struct qres_committee *member,
             returning += is_viable && !is_regular(member, peer);
             continue;
         }
-        count.training += is_owing && activity == ACTIVITY_TRAINING;
+        count.training += is_owing && (activity == ACTIVITY_TRAINING ||
+                                       peer->step.is_uploading);
         count.ready += activity >= ACTIVITY_READY;
         count.overdue += activity >= ACTIVITY_OVERDUE;
         count.impatient += activity >= ACTIVITY_IMPATIENT ||
@@ -593,7 +613,6 @@ static void explain_wait(struct qres_committee *member) {
 static void open_early_step(struct qres_committee *member) {
     struct committee_peer *peers = committee_area(member, AREA_PEERS);
 
-    (void)qres_committee_is_due(member, committee_schedule(member)->hold_us);
     for (uint32_t i = 1; i < member->peer_count && member->step.rank == 0;
          i++) {
         if (peers[i].was_ahead && !peers[i].step.is_present) {
@@ -623,6 +642,10 @@ void qres_committee_run_pace(struct qres_committee *member) {
         return;
     }
     (void)qres_committee_is_due(member, member->trainer.expected_us);
+    if (holds_step(member)) {
+        (void)qres_committee_is_due(member,
+                                    committee_schedule(member)->hold_us);
+    }
     if (committee_is_early(member)) {
         open_early_step(member);
     }

@@ -5,20 +5,24 @@
  */
 #include "internal/committee_progress.h"
 
-#include "committee_state.h"
+#include "committee_groups.h"
 
 struct committee_progress
 qres_committee_get_progress(const struct qres_committee *member) {
     uint32_t step = member->step.index;
     int is_in_gap = !committee_is_trusting(member) &&
                     step + 1 >= member->gap.first && step < member->gap.end;
+    uint32_t held = member->download.window.held;
 
+    if (committee_has_payloads(member)) {
+        held += committee_payloads_view(member)->progress;
+    }
     return (struct committee_progress){
         .download = {.height = member->is_download_candidate
                                    ? 0
                                    : member->download_height,
                      .source = member->download.source,
-                     .held = member->download.window.held},
+                     .held = held},
         .now_us = member->now_us,
         .clock_step = qres_committee_clock_step(member),
         .height = member->height,

@@ -3,7 +3,7 @@
  *
  * Module: swarm. Spec: spec/committee.md 3.
  */
-#include "committee_state.h"
+#include "committee_groups.h"
 #include "exact.h"
 
 #define VOTE_CONTEXT "qres/1/committee-result"
@@ -29,7 +29,7 @@ place_fields(const struct qres_committee_config *config, size_t runs,
         at.votes = at.delta + committee_delta_size(training);
         at.coefficients = at.votes + votes;
     }
-    at.end = at.coefficients + (size_t)4 * qres_training_coefficients(training);
+    at.end = at.coefficients + (size_t)4 * committee_coefficients(training);
     return at;
 }
 
@@ -194,9 +194,12 @@ void qres_committee_vote_text(const uint8_t digest[QRES_BLAKE3_SIZE],
 void qres_committee_derive(struct qres_committee *member, uint8_t *result) {
     const struct qres_training *training = &member->config.training;
     struct committee_layout at = qres_committee_layout_of(member, result);
-    size_t count = qres_training_coefficients(training);
+    size_t count = committee_coefficients(training);
     int32_t *work = committee_area(member, AREA_WORK);
 
+    if (committee_has_payloads(member)) {
+        return;
+    }
     memcpy(work, committee_view(member, AREA_COEFFICIENTS),
            count * sizeof *work);
     if (committee_is_exact(training)) {
@@ -218,6 +221,9 @@ void qres_committee_derive(struct qres_committee *member, uint8_t *result) {
 const uint8_t *qres_committee_own_delta(const struct qres_committee *member) {
     const uint8_t *result = committee_view(member, AREA_RESULT);
 
+    if (committee_has_payloads(member) && member->height == 0) {
+        return member->config.training.initial;
+    }
     return result + qres_committee_layout_of(member, result).delta;
 }
 
@@ -253,13 +259,22 @@ static uint8_t classify_descent(const struct qres_committee *member,
     return QRES_COMMITTEE_SKIPPED;
 }
 
+static void adopt_payload(struct qres_committee *member) {
+    const struct committee_payload_port *port =
+        &committee_payloads(member)->port;
+
+    if (port->adopt != NULL) {
+        port->adopt(port->context, qres_committee_own_delta(member));
+    }
+}
+
 void qres_committee_adopt(struct qres_committee *member,
                           const uint8_t *result) {
     struct committee_peer *peers = committee_area(member, AREA_PEERS);
     struct committee_layout at = qres_committee_layout_of(member, result);
     struct committee_retry *examination = &member->step.proposal.retry;
     int32_t *coefficients = committee_area(member, AREA_COEFFICIENTS);
-    size_t count = qres_training_coefficients(&member->config.training);
+    size_t count = committee_coefficients(&member->config.training);
     uint32_t depth = qres_committee_depth_of(member, result);
 
     if (!committee_is_newer(member, depth, qres_load32(result))) {
@@ -277,6 +292,9 @@ void qres_committee_adopt(struct qres_committee *member,
                           member->digest);
     member->height = qres_load32(result);
     member->depth = depth;
+    if (committee_has_payloads(member)) {
+        adopt_payload(member);
+    }
     member->trainer.progress_us = member->now_us;
     member->awaited_height = 0;
     qres_committee_drop_candidate(member);
@@ -297,7 +315,9 @@ int qres_committee_get_model(const struct qres_committee *member,
     const uint8_t *result = committee_view(member, AREA_RESULT);
 
     *model = (struct qres_committee_model){
-        .coefficients = committee_view(member, AREA_COEFFICIENTS),
+        .coefficients = committee_has_payloads(member)
+                            ? NULL
+                            : committee_view(member, AREA_COEFFICIENTS),
         .error = UINT16_MAX};
     if (member->height == 0) {
         return 0;

@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "internal/committee_payloads.h"
 #include "internal/committee_progress.h"
 #include "qres/bits.h"
 #include "qres/committee.h"
@@ -99,6 +100,9 @@ enum {
     METRIC_SIZE = QRES_METRIC_NAME_SIZE + 8
 };
 
+/* After the metrics of a masked update under an exact policy. */
+enum { VALUE_SLOT_SIZE = 16, VALUE_FIXED_SLOTS = 3 };
+
 #define RUN_ABSTAINED UINT32_C(0x80000000) /* in a run's first number */
 
 /* The pieces of an object that have arrived. */
@@ -164,6 +168,8 @@ struct committee_peer {
         bool has_other_clock : 1; /* by two steps or more */
         bool has_failed : 1;      /* it sent an invalid result */
         bool has_offer : 1;       /* for its masked group */
+        bool lacks_payload : 1;   /* of a complete update */
+        bool is_uploading : 1;    /* that payload is arriving */
     } step;
 };
 
@@ -289,9 +295,9 @@ enum committee_area {
     AREA_ORDER, /* uint16_t: the peers in the proposal, then the counted ones */
     AREA_RESULT,
     AREA_CANDIDATE,
-    AREA_COEFFICIENTS,
-    AREA_DOWNLOAD, /* from here on: qres_committee_scratch() */
-    AREA_WORK,     /* for arithmetic, or a hash that extends into the next */
+    AREA_COEFFICIENTS, /* or struct committee_payloads */
+    AREA_DOWNLOAD,     /* from here on: qres_committee_scratch() */
+    AREA_WORK, /* for arithmetic, or a hash that extends into the next */
     AREA_DATAGRAM,
     AREA_COUNT
 };
@@ -426,6 +432,23 @@ static inline int committee_has_groups(const struct qres_committee *member) {
     return qres_training_has_groups(&member->config.training);
 }
 
+static inline int committee_has_payloads(const struct qres_committee *member) {
+    return qres_training_has_payloads(&member->config.training);
+}
+
+/* The coefficients in a result. With payloads, the host has them. */
+static inline size_t
+committee_coefficients(const struct qres_training *training) {
+    return qres_training_has_payloads(training)
+               ? 0
+               : qres_training_coefficients(training);
+}
+
+static inline int committee_masks_values(const struct qres_training *training) {
+    return qres_training_has_payloads(training) &&
+           qres_training_has_groups(training);
+}
+
 static inline int committee_is_exact(const struct qres_training *training) {
     return QRES_HAVE_EXTENDED_POLICY &&
            training->change_bits == QRES_EXACT_BITS;
@@ -484,6 +507,9 @@ static inline size_t committee_vector_size(const struct qres_training *training,
                                            unsigned bits) {
     size_t count = qres_training_coefficients(training);
 
+    if (qres_training_has_payloads(training)) {
+        return COMMITTEE_ID_SIZE;
+    }
     return committee_is_exact(training) ? 8 * count
                                         : QRES_CHANGE_SIZE(count, bits);
 }
@@ -500,7 +526,8 @@ committee_delta_size(const struct qres_training *training) {
  */
 static inline size_t
 committee_loss_offset(const struct qres_training *training) {
-    return 2 + (qres_training_has_groups(training)
+    return 2 + (qres_training_has_groups(training) &&
+                        !committee_masks_values(training)
                     ? 4 * ((size_t)qres_training_coefficients(training) + 2)
                     : committee_vector_size(training, training->change_bits));
 }
@@ -521,6 +548,11 @@ committee_update_size(const struct qres_committee_config *config) {
             ? 1 + qres_policy_metrics(&config->policy) * (size_t)METRIC_SIZE
             : 0;
 
+    if (committee_masks_values(&config->training)) {
+        extension +=
+            (VALUE_FIXED_SLOTS + qres_policy_metrics(&config->policy)) *
+            (size_t)VALUE_SLOT_SIZE;
+    }
     return committee_kind_offset(config) + extension + QRES_SIGNATURE_SIZE;
 }
 
@@ -606,6 +638,8 @@ uint64_t qres_committee_time(const struct qres_committee *member,
 void qres_committee_set_phase(struct qres_committee *member, unsigned phase);
 /* Returns 1 if the time has come, and otherwise requests a tick for it. */
 int qres_committee_is_due(struct qres_committee *member, uint64_t time_us);
+/* Returns the unit of retries: a phase, but at least 1/128 s. */
+uint64_t qres_committee_unit_us(const struct qres_committee *member);
 /* Returns 1 if a try is due. It is counted, and the next is `gap` later. */
 int qres_committee_try(struct qres_committee *member,
                        struct committee_retry *retry, unsigned gap);
@@ -735,9 +769,10 @@ int qres_committee_is_late(const struct qres_committee *member);
 int qres_committee_is_excused(const struct qres_committee *member,
                               const struct committee_peer *peer,
                               int is_impatient);
-/* Holds early steps if the peer that fetches a result will take part. */
+/* Holds steps if the peer that fetches a result will take part. */
 void qres_committee_on_fetch(struct qres_committee *member,
-                             const struct committee_message *message);
+                             const struct committee_message *message,
+                             uint32_t height);
 /* Whether the member's submission can enter this step now. */
 int qres_committee_is_open(const struct qres_committee *member);
 int qres_committee_may_push(const struct qres_committee *member, unsigned rank);
@@ -774,7 +809,10 @@ void qres_committee_run_majority(struct qres_committee *member);
 
 /* ---- committee_update.c -------------------------------------------------- */
 
-/* Returns the valid update of a peer, or NULL. */
+/* Returns the valid update of a peer, even without its payload, or NULL. */
+const uint8_t *qres_committee_signed_update(const struct qres_committee *member,
+                                            const struct committee_peer *peer);
+/* The same, but only if the member has all that a result requires. */
 const uint8_t *qres_committee_update(const struct qres_committee *member,
                                      const struct committee_peer *peer);
 /* Writes the text that an author signs in this step. `context` has 23 bytes. */
@@ -882,6 +920,9 @@ void qres_committee_on_vote(struct qres_committee *member,
 int qres_committee_load_metric(const uint8_t *in, struct qres_metric *metric);
 void qres_committee_store_metric(uint8_t *out,
                                  const struct qres_metric *metric);
+/* Whether an update is an evaluation that reports a loss or a metric. */
+int qres_committee_has_evaluated(const struct qres_committee *member,
+                                 const uint8_t *update);
 /* Computes the candidate from `count` peers in AREA_ORDER, or returns 0. */
 int qres_committee_compute(struct qres_committee *member, size_t count,
                            uint8_t digest[QRES_BLAKE3_SIZE]);

@@ -71,35 +71,59 @@ static void store_extension(const struct qres_committee_config *config,
     }
 }
 
-int qres_committee_offer_extended(
+/* Writes the change, if the submission has one, and changes nothing on error. */
+static int store_change(struct qres_committee *member,
+                        const struct qres_committee_submission *submission,
+                        const struct qres_committee_extension *extension) {
+    const struct qres_training *training = &member->config.training;
+    uint8_t *change = (uint8_t *)committee_area(member, AREA_SUBMISSION) + 2;
+    struct qres_rng rng = member->rng;
+    int result;
+
+    if (committee_has_groups(member)) {
+        return qres_committee_hold_change(member, submission, extension->kind);
+    }
+    if (extension->kind != QRES_SUBMIT_CHANGE ||
+        committee_has_payloads(member)) {
+        return QRES_OK;
+    }
+    if (committee_is_exact(training)) {
+        return encode_exact(training, submission->change, extension->change,
+                            change);
+    }
+    result = qres_change_encode(training, submission->change,
+                                qres_rng_u64(&rng), change);
+    if (result == QRES_OK) {
+        member->rng = rng;
+    }
+    return result;
+}
+
+int qres_committee_offer_payload(
     struct qres_committee *member,
     const struct qres_committee_submission *submission,
-    const struct qres_committee_extension *extension) {
+    const struct qres_committee_extension *extension,
+    const struct payload_submission *payload) {
     const struct qres_training *training = &member->config.training;
     uint8_t *update = committee_area(member, AREA_SUBMISSION);
     uint8_t *loss = update + committee_loss_offset(training);
-    struct qres_rng rng = member->rng;
+    int result;
 
-    if (!is_valid_extension(member, extension)) {
+    if (!is_valid_extension(member, extension) ||
+        committee_has_payloads(member) != (payload != NULL)) {
         return QRES_E_ARG;
     }
-    if (committee_has_groups(member)) {
-        int result =
-            qres_committee_hold_change(member, submission, extension->kind);
-
-        if (result != QRES_OK) {
-            return result;
-        }
-    } else if (extension->kind == QRES_SUBMIT_CHANGE) {
-        int result = committee_is_exact(training)
-                         ? encode_exact(training, submission->change,
-                                        extension->change, update + 2)
-                         : qres_change_encode(training, submission->change,
-                                              qres_rng_u64(&rng), update + 2);
-
-        if (result != QRES_OK) {
-            return result;
-        }
+    if (committee_masks_values(training) &&
+        !qres_committee_can_mask_values(submission, extension)) {
+        return QRES_E_RANGE;
+    }
+    result = store_change(member, submission, extension);
+    if (result != QRES_OK) {
+        return result;
+    }
+    if (QRES_HAVE_EXTENDED_POLICY && payload != NULL) {
+        memcpy(update + 2, payload->id, sizeof payload->id);
+        committee_payloads(member)->largest = payload->largest;
     }
     if (committee_is_extended(member)) {
         store_extension(&member->config, extension, update);
@@ -111,7 +135,9 @@ int qres_committee_offer_extended(
     if (committee_is_trusting(member)) {
         qres_store32(loss + 4, submission->examples);
     }
-    member->rng = rng;
+    if (committee_has_groups(member)) {
+        qres_committee_identify_submission(member);
+    }
     member->submitted_height =
         training->is_masked ? member->step.index + 1 : submission->sent_height;
     member->outcome = member->submitted_height == 0 ? QRES_OUTCOME_WAITING
@@ -121,6 +147,13 @@ int qres_committee_offer_extended(
     member->trainer.patience_s = submission->patience_s;
     member->due_us = 0;
     return QRES_OK;
+}
+
+int qres_committee_offer_extended(
+    struct qres_committee *member,
+    const struct qres_committee_submission *submission,
+    const struct qres_committee_extension *extension) {
+    return qres_committee_offer_payload(member, submission, extension, NULL);
 }
 
 int qres_committee_offer(struct qres_committee *member,
@@ -171,7 +204,9 @@ static void age_submission(struct qres_committee *member,
         return;
     }
     if ((uint64_t)member->age + steps >= QRES_SUBMISSION_AGE_MAX ||
-        committee_own_kind(member) == QRES_SUBMIT_EVALUATION) {
+        committee_own_kind(member) == QRES_SUBMIT_EVALUATION ||
+        (committee_has_payloads(member) &&
+         committee_own_kind(member) == QRES_SUBMIT_CHANGE)) {
         end_submission(member, QRES_OUTCOME_EXPIRED);
     } else {
         member->age = (uint8_t)(member->age + steps);

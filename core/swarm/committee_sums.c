@@ -45,6 +45,9 @@ static int has_valid_sum(const struct qres_committee *member,
     size_t count = qres_training_coefficients(&member->config.training);
     uint32_t errors[2] = {0, 0};
 
+    if (committee_has_payloads(member)) {
+        return qres_committee_pads_cancel(member, mate);
+    }
     for (unsigned i = 0; i < mate->size; i++) {
         const uint8_t *lanes =
             qres_committee_update(member, committee_holder(member, mate, i)) +
@@ -122,6 +125,41 @@ static void discount_groups(struct qres_committee *member) {
     }
 }
 
+static int has_masked_evaluations(const struct qres_committee *member,
+                                  const struct committee_mate *mate) {
+    for (unsigned i = 0; i < mate->size; i++) {
+        const struct committee_peer *holder;
+
+        if (!committee_has_holder(member, mate, i)) {
+            return 0;
+        }
+        holder = committee_holder(member, mate, i);
+        if (!committee_mate(member, holder)->is_author ||
+            !qres_committee_has_evaluated(
+                member, qres_committee_update(member, holder))) {
+            return 0;
+        }
+    }
+    return mate->size != 0 && qres_committee_pads_cancel(member, mate);
+}
+
+/* The values of an incomplete group cannot be unmasked. */
+static void discount_evaluations(struct qres_committee *member, size_t count) {
+    const uint16_t *order = committee_view(member, AREA_ORDER);
+    uint8_t *updates = committee_area(member, AREA_UPDATES);
+
+    for (size_t i = 0; i < count; i++) {
+        uint8_t *update =
+            updates + order[i] * committee_update_size(&member->config);
+
+        if (qres_committee_has_evaluated(member, update) &&
+            !has_masked_evaluations(
+                member, &committee_masks(member)->mates[order[i]])) {
+            qres_committee_omit_values(member, update);
+        }
+    }
+}
+
 size_t qres_committee_select_groups(struct qres_committee *member,
                                     size_t count) {
     const struct committee_peer *peers = committee_view(member, AREA_PEERS);
@@ -148,6 +186,9 @@ size_t qres_committee_select_groups(struct qres_committee *member,
     }
     if (listed != 0) {
         discount_groups(member);
+    }
+    if (committee_has_payloads(member)) {
+        discount_evaluations(member, listed);
     }
     return listed;
 }

@@ -16,13 +16,20 @@ static size_t update_offset(const struct qres_committee *member,
     return (size_t)(peer - peers) * committee_update_size(&member->config);
 }
 
-const uint8_t *qres_committee_update(const struct qres_committee *member,
-                                     const struct committee_peer *peer) {
+const uint8_t *qres_committee_signed_update(const struct qres_committee *member,
+                                            const struct committee_peer *peer) {
     const uint8_t *updates = committee_view(member, AREA_UPDATES);
 
     return peer->step.update.held == committee_update_size(&member->config)
                ? updates + update_offset(member, peer)
                : NULL;
+}
+
+const uint8_t *qres_committee_update(const struct qres_committee *member,
+                                     const struct committee_peer *peer) {
+    return peer->step.lacks_payload
+               ? NULL
+               : qres_committee_signed_update(member, peer);
 }
 
 void qres_committee_discard_updates(struct qres_committee *member) {
@@ -31,6 +38,8 @@ void qres_committee_discard_updates(struct qres_committee *member) {
 
     for (uint32_t i = 0; i < member->peer_count; i++) {
         peers[i].step.update = (struct committee_window){0};
+        peers[i].step.lacks_payload = 0;
+        peers[i].step.is_uploading = 0;
         peers[i].step.is_timely = 0;
         peers[i].step.is_present = 0;
     }
@@ -130,6 +139,12 @@ static void sign_submission(struct qres_committee *member) {
     memcpy(update, committee_view(member, AREA_SUBMISSION), size);
     if (committee_has_groups(member)) {
         qres_committee_mask(member, update);
+    } else if (committee_has_payloads(member) &&
+               committee_own_kind(member) == QRES_SUBMIT_CHANGE) {
+        const struct committee_payload_port *port =
+            &committee_payloads(member)->port;
+
+        (void)port->publish(port->context, NULL, update + 2);
     }
     make_update_text(member, self->number, update, text);
     signer->sign(signer->context, text, sizeof text, update + size);
@@ -181,7 +196,8 @@ static int has_valid_change(const struct qres_committee *member,
     size_t end = committee_loss_offset(training);
     int is_finite = 1;
 
-    if (kind != QRES_SUBMIT_CHANGE || committee_has_groups(member)) {
+    if (kind != QRES_SUBMIT_CHANGE || committee_has_groups(member) ||
+        committee_has_payloads(member)) {
         return kind <= QRES_SUBMIT_EVALUATION;
     }
     if (!committee_is_exact(training)) {
@@ -259,7 +275,11 @@ int qres_committee_collect(struct qres_committee *member,
         return 0;
     }
     if (peer->step.update.held == size) {
-        member->step.updates++;
+        peer->step.lacks_payload =
+            committee_has_payloads(member) &&
+            committee_kind_of(member, update) == QRES_SUBMIT_CHANGE;
+        member->step.updates =
+            (uint16_t)(member->step.updates + !peer->step.lacks_payload);
     }
     return 1;
 }
@@ -290,7 +310,7 @@ void qres_committee_on_push(struct qres_committee *member,
     }
     if (!is_declined && qres_committee_collect(member, peer, &piece)) {
         peer->step.is_timely |=
-            peer->step.update.held == size &&
+            qres_committee_update(member, peer) != NULL &&
             member->now_us < qres_committee_time(member, PHASE_TIMELY);
     }
     qres_committee_send_ack(member, &peer->address,

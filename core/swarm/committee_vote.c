@@ -125,7 +125,7 @@ void qres_committee_on_vote(struct qres_committee *member,
 /* Whether the member holds another update of the peer than an entry lists. */
 static int is_other_update(struct qres_committee *member,
                            const struct committee_peer *peer, size_t index) {
-    const uint8_t *update = qres_committee_update(member, peer);
+    const uint8_t *update = qres_committee_signed_update(member, peer);
 
     return update != NULL && update_id(member, update) !=
                                  qres_load32(proposal_entry(member, index) + 4);
@@ -194,9 +194,13 @@ static int gather_update(struct qres_committee *member, size_t index) {
                                 number, 0);
         return 1;
     }
-    update = qres_committee_update(member, peer);
+    update = qres_committee_signed_update(member, peer);
     if (update != NULL && !is_other_update(member, peer, index)) {
         order[index] = (uint16_t)(peer - peers);
+        if (peer->step.lacks_payload) {
+            peer->step.is_wanted = 1;
+            transfer->requests++;
+        }
         return 1;
     }
     if (update != NULL && peer->step.is_wanted) {
@@ -204,7 +208,10 @@ static int gather_update(struct qres_committee *member, size_t index) {
     }
     if (!peer->step.is_wanted) {
         member->step.updates =
-            (uint16_t)(member->step.updates - (update != NULL));
+            (uint16_t)(member->step.updates -
+                       (qres_committee_update(member, peer) != NULL));
+        peer->step.lacks_payload = 0;
+        peer->step.is_uploading = 0;
         peer->step.is_wanted = 1;
         peer->step.update = (struct committee_window){0};
     }

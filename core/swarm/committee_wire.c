@@ -164,7 +164,7 @@ static void find_object(struct qres_committee *member,
         piece->bytes = result;
         piece->total =
             qres_committee_needed_size(member, result, message->height);
-        qres_committee_on_fetch(member, message);
+        qres_committee_on_fetch(member, message, piece->subject);
     } else if (piece->object == OBJECT_PROPOSAL && may_examine &&
                !committee_has_groups(member)) { /* that area holds secrets */
         piece->bytes = committee_view(member, AREA_PROPOSAL);

@@ -22,7 +22,6 @@ enum {
     EXACT_BITS = 53,
     EXACT_ALIGNED_BITS = 62,
     EXACT_LIMB_BITS = 21, /* times weights below 2^41 fits into int64_t */
-    EXACT_CLIPPING_ITERATIONS = 2,
     EXACT_OUTLIER_RADII = 3
 };
 
@@ -231,7 +230,7 @@ static uint64_t exact_offset(const uint8_t *row, const uint8_t *centre) {
 }
 
 /* The Euclidean distance, from 21 bits of the largest offset. */
-static uint64_t exact_distance(const uint8_t *row, const uint8_t *centre,
+uint64_t qres_exact_distance(const uint8_t *row, const uint8_t *centre,
                                size_t size) {
     uint64_t squares = 0; /* 2^42 * 2^20 at most */
     int exponent = 0;
@@ -251,7 +250,7 @@ static uint64_t exact_distance(const uint8_t *row, const uint8_t *centre,
     return exact_pack(qres_square_root64(squares), exponent, 0);
 }
 
-static uint32_t exact_clipping_factor(uint64_t distance, uint64_t radius) {
+uint32_t qres_exact_clipping_factor(uint64_t distance, uint64_t radius) {
     int exponent = exact_exponent(distance) + 30; /* leaves 32 bits */
     uint64_t outer;
     uint64_t inner;
@@ -283,12 +282,12 @@ static void exact_clipped_mean(const struct exact_rows *all, uint8_t *centre) {
         uint64_t radius;
 
         for (size_t i = 0; i < all->count; i++) {
-            all->distances[i] = exact_distance(all->rows[i], centre, all->size);
+            all->distances[i] = qres_exact_distance(all->rows[i], centre, all->size);
             all->column[i] = all->distances[i];
         }
         radius = qres_exact_median(all->column, all->count);
         for (size_t i = 0; i < all->count; i++) {
-            all->weights[i] = exact_clipping_factor(all->distances[i], radius);
+            all->weights[i] = qres_exact_clipping_factor(all->distances[i], radius);
         }
         terms.base_weight =
             terms.divisor - exact_total(all->weights, all->count);

@@ -8,6 +8,7 @@
 #ifndef QRES_EXACT_H
 #define QRES_EXACT_H
 
+#include "internal/exact_clipping.h"
 #include "qres/change.h"
 
 #define EXACT_SIZE      8
@@ -24,8 +25,6 @@ int32_t qres_exact_to_units(uint64_t number, unsigned fraction_bits);
 /* The weights must not all be 0. */
 uint64_t qres_exact_mean(const uint64_t *numbers, const uint32_t *weights,
                          size_t count);
-/* Sorts the numbers, and returns the upper median. */
-uint64_t qres_exact_median(uint64_t *numbers, size_t count);
 
 /*
  * Writes the parent's coefficients plus the aggregate of the changes to `out`.

@@ -35,6 +35,25 @@ bool model_layout_read(struct model_layout *layout, const uint8_t *model,
            model_layout_offset(layout, VALUE_TYPE_COUNT) <= size;
 }
 
+bool model_layout_next(const struct model_layout *layout,
+                       struct model_block *block) {
+    block->offset =
+        block->offset == 0 ? MODEL_HEADER_SIZE : block->offset + block->size;
+    for (; block->type < VALUE_TYPE_COUNT; block->type++) {
+        size_t width = value_width(block->type);
+        size_t left =
+            (model_layout_offset(layout, block->type + 1) - block->offset) /
+            width;
+
+        if (left != 0) {
+            block->count = left < MODEL_BLOCK_COUNT ? left : MODEL_BLOCK_COUNT;
+            block->size = block->count * width;
+            return true;
+        }
+    }
+    return false;
+}
+
 void payload_identify(const uint8_t *bytes, size_t size,
                       uint8_t id[PAYLOAD_ID_SIZE]) {
     (void)crypto_generichash(id, PAYLOAD_ID_SIZE, bytes, size, NULL, 0);

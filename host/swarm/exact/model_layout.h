@@ -13,7 +13,9 @@
 enum {
     PAYLOAD_ID_SIZE = 32,
     MODEL_AT_COUNTS = 32, /* after the layout digest */
-    MODEL_HEADER_SIZE = 56
+    MODEL_HEADER_SIZE = 56,
+    MODEL_BLOCK_COUNT = 16384, /* format */
+    MODEL_BLOCK_SIZE = 8 * MODEL_BLOCK_COUNT
 };
 
 /* The sections of a model, in their order. */
@@ -45,6 +47,18 @@ size_t model_layout_offset(const struct model_layout *layout,
  */
 bool model_layout_read(struct model_layout *layout, const uint8_t *model,
                        size_t size, uint32_t weights);
+
+/* Consecutive values of one section. */
+struct model_block {
+    enum value_type type;
+    size_t offset; /* in the model */
+    size_t count;
+    size_t size;
+};
+
+/* Moves to the next block, or from zeros to the first. False after the last. */
+bool model_layout_next(const struct model_layout *layout,
+                       struct model_block *block);
 
 /* Computes the id of a model or of another payload. */
 void payload_identify(const uint8_t *bytes, size_t size,
