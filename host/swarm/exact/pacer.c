@@ -1,0 +1,211 @@
+/*
+ * pacer.c: congestion control by delivery rate and round trip.
+ *
+ * Module: swarm/exact. Spec: spec/transfers.md 3.
+ *
+ * This follows BBR (Cardwell et al., 2016). A round is a round trip or more.
+ * The pace is the highest recent delivery rate times the gain of a phase. A
+ * ramp lasts while that rate grows. Afterwards, one round in a cycle probes for
+ * more, and the next drains the queue that the probe has built.
+ */
+#include "pacer.h"
+
+enum { PHASE_RAMP, PHASE_DRAIN, PHASE_CRUISE, PHASE_PROBE = PHASE_CRUISE + 5 };
+enum {
+    BATCH_MIN = 4, /* pieces per request: fewer cost too many requests */
+    BATCH_MAX = 32,
+    BATCH_US = 4000,
+    TIMER_SLACK_US = 2000,
+    SCHEDULING_SLACK_US = 10000,
+    ROUND_PIECES = 16, /* a round with fewer lasts for ROUND_US */
+    ROUND_US = 250000,
+    SPAN_ROUNDS = 5,
+    RTT_LIFE_US = 10000000,
+    LOSS_MEMORY = 512 /* pieces */
+};
+
+#define RATE_MIN 4e-6
+#define LOSS_MAX 0.25 /* a drain never makes up for more than it yields */
+
+static double clamp_real(double value, double low, double high) {
+    return value > high ? high : value < low ? low : value;
+}
+
+static double larger_real(double a, double b) {
+    return a > b ? a : b;
+}
+
+static double delivery_rate(const struct pacer *pacer) {
+    return larger_real(larger_real(pacer->rates[0], pacer->rates[1]), RATE_MIN);
+}
+
+/* The rate of requests that yields the delivery rate despite random loss. */
+static double request_rate(const struct pacer *pacer) {
+    double loss = pacer->drain_lost / (pacer->drain_count + ROUND_PIECES);
+
+    return delivery_rate(pacer) / (1 - clamp_real(loss, 0, LOSS_MAX));
+}
+
+static double phase_gain(unsigned phase) {
+    switch (phase) {
+    case PHASE_RAMP:
+        return 2.5;
+    case PHASE_DRAIN:
+        return 0.75;
+    case PHASE_PROBE:
+        return 1.25;
+    default:
+        return 1;
+    }
+}
+
+void pacer_begin(struct pacer *pacer, unsigned burst) {
+    *pacer = (struct pacer){.burst = burst, .burst_max = burst};
+}
+
+void pacer_restart(struct pacer *pacer) {
+    if (pacer->in_flight == 0) {
+        pacer->credit = pacer->burst;
+    }
+}
+
+unsigned pacer_allow(struct pacer *pacer, uint64_t now_us, uint64_t *due_us) {
+    double rate = request_rate(pacer);
+    double pace = rate * phase_gain(pacer->phase);
+    unsigned batch =
+        (unsigned)clamp_real(rate * BATCH_US, BATCH_MIN, BATCH_MAX);
+    double window = 2 * rate * pacer->rtt_min_us +
+                    clamp_real(rate * SCHEDULING_SLACK_US, pacer->burst,
+                               PACER_BUFFER_COUNT);
+    double room = window - pacer->in_flight;
+
+    batch = batch < pacer->burst ? batch : pacer->burst;
+    if (pacer->phase == PHASE_RAMP) {
+        pacer_restart(pacer);
+    }
+    pacer->credit = clamp_real(
+        pacer->credit + pace * (double)(now_us - pacer->credit_us), 0,
+        larger_real(pacer->credit, batch + pace * TIMER_SLACK_US));
+    pacer->credit_us = now_us;
+    if (room < batch) {
+        return 0;
+    }
+    if (pacer->credit < batch) {
+        uint64_t at_us =
+            now_us + 1 + (uint64_t)((batch - pacer->credit) / pace);
+
+        *due_us = at_us < *due_us ? at_us : *due_us;
+        return 0;
+    }
+    return (unsigned)clamp_real(pacer->credit, 0, room);
+}
+
+struct pacer_stamp pacer_request(struct pacer *pacer, uint64_t now_us,
+                                 unsigned count) {
+    bool is_alone = pacer->in_flight == 0;
+
+    if (is_alone && pacer->is_underused) { /* idle time is not slowness */
+        pacer->delivered_us = now_us;
+        pacer->requested_us = now_us;
+    }
+    pacer->in_flight += count;
+    pacer->credit = larger_real(pacer->credit - count, 0);
+    return (struct pacer_stamp){.sent_us = now_us,
+                                .delivered = pacer->delivered,
+                                .delivered_us = pacer->delivered_us,
+                                .requested_us = pacer->requested_us,
+                                .is_alone = is_alone,
+                                .is_draining = pacer->phase == PHASE_DRAIN};
+}
+
+void pacer_time(struct pacer *pacer, uint64_t now_us,
+                const struct pacer_stamp *stamp) {
+    double rtt_us = larger_real((double)(now_us - stamp->sent_us), 1);
+    /* A route can get longer. Only a request that met no queue shows that. */
+    bool is_outdated =
+        stamp->is_alone && now_us - pacer->rtt_min_at_us > RTT_LIFE_US;
+
+    if (pacer->rtt_us == 0 || rtt_us < pacer->rtt_min_us || is_outdated) {
+        pacer->rtt_min_us = rtt_us;
+        pacer->rtt_min_at_us = now_us;
+    }
+    pacer->rtt_us += (rtt_us - pacer->rtt_us) / (pacer->rtt_us == 0 ? 1 : 8);
+}
+
+static void advance_phase(struct pacer *pacer) {
+    double rate = delivery_rate(pacer);
+    double unqueued = 1.25 * request_rate(pacer) * pacer->rtt_min_us;
+
+    /* The pieces of a probe arrive during the drain that follows it. */
+    if (pacer->phase <= PHASE_DRAIN && rate >= pacer->goal) {
+        pacer->phase = PHASE_RAMP;
+        pacer->goal = 1.2 * rate;
+    } else if (pacer->phase == PHASE_PROBE) {
+        pacer->phase = PHASE_DRAIN;
+    } else if (pacer->phase != PHASE_DRAIN ||
+               pacer->in_flight <= unqueued + pacer->burst) {
+        pacer->phase++;
+        pacer->goal = 1.15 * rate;
+    }
+}
+
+static void end_round(struct pacer *pacer, uint64_t now_us) {
+    if (!pacer->is_underused) {
+        if (2 * pacer->round_rate < delivery_rate(pacer)) { /* a slower path */
+            pacer->rates[0] = pacer->round_rate;
+            pacer->rates[1] = 0;
+            pacer->phase = PHASE_PROBE - 1;
+        } else if (++pacer->rounds % SPAN_ROUNDS == 0) {
+            pacer->rates[1] = pacer->rates[0];
+            pacer->rates[0] = 0;
+        }
+        advance_phase(pacer);
+    }
+    pacer->is_underused = false;
+    pacer->round_us = now_us;
+    pacer->round_delivered = pacer->delivered;
+    pacer->round_rate = 0;
+}
+
+void pacer_deliver(struct pacer *pacer, uint64_t now_us,
+                   const struct pacer_stamp *stamp) {
+    /* Pieces that were held up arrive faster than they were requested. */
+    double span_us =
+        larger_real((double)(now_us - stamp->delivered_us),
+                    (double)stamp->sent_us - (double)stamp->requested_us);
+    double rate =
+        (double)(++pacer->delivered - stamp->delivered) / (span_us + 1);
+
+    pacer->in_flight--;
+    pacer->delivered_us = now_us;
+    pacer->requested_us = stamp->sent_us;
+    pacer->rates[0] = larger_real(pacer->rates[0], rate);
+    pacer->round_rate = larger_real(pacer->round_rate, rate);
+    if (stamp->delivered >= pacer->round_delivered &&
+        (pacer->delivered - pacer->round_delivered >= ROUND_PIECES ||
+         now_us - pacer->round_us >= ROUND_US)) {
+        end_round(pacer, now_us);
+    }
+}
+
+void pacer_settle(struct pacer *pacer, const struct pacer_stamp *stamp,
+                  unsigned count, unsigned lost) {
+    pacer->in_flight -= lost;
+    if (stamp->is_draining) {
+        double kept = 1 - (double)count / LOSS_MEMORY;
+
+        pacer->drain_count = pacer->drain_count * kept + count;
+        pacer->drain_lost = pacer->drain_lost * kept + lost;
+    }
+}
+
+void pacer_fit_burst(struct pacer *pacer, unsigned count, unsigned arrived) {
+    unsigned lost = count - arrived;
+
+    if (arrived != 0 && lost > BATCH_MIN && 3 * lost > count) {
+        pacer->burst = (unsigned)clamp_real(arrived, BATCH_MIN, pacer->burst);
+    } else if (lost == 0 && count >= pacer->burst &&
+               pacer->burst < pacer->burst_max) {
+        pacer->burst++;
+    }
+}
