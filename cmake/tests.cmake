@@ -36,6 +36,7 @@ set(heavy_unit_tests
     host_uplink_timeline host_watch_low_cost lines_replay link_peers link_session
     masking_changes masking_dropouts masking_seats masking_vectors member_census
     member_events member_firmware member_node member_stalls prior
+    host_exact_transfers
     proof_forgeries proof_norm swarm_vector table_cells table_digits table_random)
 list(TRANSFORM heavy_unit_tests PREPEND unit.)
 

@@ -368,6 +368,28 @@ def seed_census():
         + hear(5, 0x83, answer(2, 0, first)) + ask + wait)
 
 
+def seed_transfers():
+    """A download with a loss, requests to a source, and refusals."""
+    def hear(body):
+        return b"\0" + part(body)
+
+    def piece(index, size=244):
+        return hear(struct.pack("<BHHIHB", 0x87, 1, 0, 600, index, 0) + bytes(size))
+
+    def mark(size):
+        return hear(struct.pack("<BHHI", 0x88, 1, 1, size))
+
+    def request(kind, bitmap):
+        return hear(struct.pack("<BHHB32xHQ", 0x86, 9, 9, kind, 0, bitmap))
+
+    wait, set_back, move = b"\1\0\2", b"\2\0\2", b"\3"
+    put("transfers", "download", piece(0) + piece(2, 112) + wait * 3 + mark(600)
+        + set_back + wait + move + b"\2" + move + b"\0" + piece(0) + piece(1))
+    put("transfers", "source", request(0, 0) + request(1, 1) + request(0, 0xf0f5)
+        + request(0, 2 ** 64 - 1) * 12)
+    put("transfers", "refused", piece(3) + piece(0, 9) + mark(600) + mark(601))
+
+
 def seed_estimate():
     """A transfer of three pages, one that changes model, and requests."""
     def hear(body):
@@ -570,6 +592,7 @@ def main():
     seed_recorder()
     seed_links()
     seed_census()
+    seed_transfers()
     seed_estimate()
     seed_masking()
     seed_proofs()

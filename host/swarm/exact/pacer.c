@@ -16,6 +16,7 @@ enum {
     BATCH_MAX = 32,
     BATCH_US = 4000,
     TIMER_SLACK_US = 2000,
+    QUEUE_SLACK_US = 500,
     SCHEDULING_SLACK_US = 10000,
     ROUND_PIECES = 16, /* a round with fewer lasts for ROUND_US */
     ROUND_US = 250000,
@@ -24,8 +25,9 @@ enum {
     LOSS_MEMORY = 512 /* pieces */
 };
 
-#define RATE_MIN 4e-6
-#define LOSS_MAX 0.25 /* a drain never makes up for more than it yields */
+#define RATE_MIN   4e-6
+#define LOSS_HEAVY 0.4  /* more than random loss plausibly explains */
+#define LOSS_MAX   0.25 /* a drain never makes up for more than it yields */
 
 static double clamp_real(double value, double low, double high) {
     return value > high ? high : value < low ? low : value;
@@ -43,6 +45,9 @@ static double delivery_rate(const struct pacer *pacer) {
 static double request_rate(const struct pacer *pacer) {
     double loss = pacer->drain_lost / (pacer->drain_count + ROUND_PIECES);
 
+    if (pacer->is_congested) {
+        return delivery_rate(pacer);
+    }
     return delivery_rate(pacer) / (1 - clamp_real(loss, 0, LOSS_MAX));
 }
 
@@ -59,8 +64,9 @@ static double phase_gain(unsigned phase) {
     }
 }
 
-void pacer_begin(struct pacer *pacer, unsigned burst) {
-    *pacer = (struct pacer){.burst = burst, .burst_max = burst};
+void pacer_begin(struct pacer *pacer, unsigned burst, bool is_shared) {
+    *pacer = (struct pacer){
+        .is_shared = is_shared, .burst = burst, .burst_max = burst};
 }
 
 void pacer_restart(struct pacer *pacer) {
@@ -109,6 +115,7 @@ struct pacer_stamp pacer_request(struct pacer *pacer, uint64_t now_us,
         pacer->requested_us = now_us;
     }
     pacer->in_flight += count;
+    pacer->round_requested += count;
     pacer->credit = larger_real(pacer->credit - count, 0);
     return (struct pacer_stamp){.sent_us = now_us,
                                 .delivered = pacer->delivered,
@@ -137,9 +144,13 @@ static void advance_phase(struct pacer *pacer) {
     double unqueued = 1.25 * request_rate(pacer) * pacer->rtt_min_us;
 
     /* The pieces of a probe arrive during the drain that follows it. */
-    if (pacer->phase <= PHASE_DRAIN && rate >= pacer->goal) {
+    if (rate >= pacer->goal &&
+        (pacer->phase == PHASE_RAMP ||
+         (pacer->phase == PHASE_DRAIN && !pacer->is_congested))) {
         pacer->phase = PHASE_RAMP;
         pacer->goal = 1.2 * rate;
+    } else if (!pacer->is_congested && rate * ROUND_US < ROUND_PIECES) {
+        pacer->phase = PHASE_RAMP; /* a cycle would take too long */
     } else if (pacer->phase == PHASE_PROBE) {
         pacer->phase = PHASE_DRAIN;
     } else if (pacer->phase != PHASE_DRAIN ||
@@ -149,12 +160,33 @@ static void advance_phase(struct pacer *pacer) {
     }
 }
 
+static void lower_rate(struct pacer *pacer, double rate, unsigned phase) {
+    pacer->rates[0] = rate;
+    pacer->rates[1] = 0;
+    pacer->goal = 1.15 * rate;
+    pacer->phase = phase;
+}
+
 static void end_round(struct pacer *pacer, uint64_t now_us) {
-    if (!pacer->is_underused) {
+    double span_us = (double)(now_us - pacer->round_us) + 1;
+    double count = (double)(pacer->delivered - pacer->round_delivered);
+    bool is_used =
+        !pacer->is_underused ||
+        (pacer->is_shared &&
+         pacer->round_requested > 0.65 * request_rate(pacer) * span_us);
+
+    if (pacer->round_lost == 0) {
+        pacer->recent_loss /= 2;
+    }
+    pacer->is_congested =
+        pacer->recent_loss > LOSS_HEAVY ||
+        pacer->round_queue_us > pacer->rtt_min_us / 16 + QUEUE_SLACK_US;
+    if (is_used && pacer->is_congested && pacer->round_lost > count / 16) {
+        /* Among competing flows, the highest rate is more than a fair share. */
+        lower_rate(pacer, count / span_us, PHASE_DRAIN);
+    } else if (is_used) {
         if (2 * pacer->round_rate < delivery_rate(pacer)) { /* a slower path */
-            pacer->rates[0] = pacer->round_rate;
-            pacer->rates[1] = 0;
-            pacer->phase = PHASE_PROBE - 1;
+            lower_rate(pacer, pacer->round_rate, PHASE_PROBE - 1);
         } else if (++pacer->rounds % SPAN_ROUNDS == 0) {
             pacer->rates[1] = pacer->rates[0];
             pacer->rates[0] = 0;
@@ -165,10 +197,13 @@ static void end_round(struct pacer *pacer, uint64_t now_us) {
     pacer->round_us = now_us;
     pacer->round_delivered = pacer->delivered;
     pacer->round_rate = 0;
+    pacer->round_requested = 0;
+    pacer->round_lost = 0;
 }
 
 void pacer_deliver(struct pacer *pacer, uint64_t now_us,
-                   const struct pacer_stamp *stamp) {
+                   const struct pacer_stamp *stamp, double rtt_min_us) {
+    double queue_us = (double)(now_us - stamp->sent_us) - rtt_min_us;
     /* Pieces that were held up arrive faster than they were requested. */
     double span_us =
         larger_real((double)(now_us - stamp->delivered_us),
@@ -176,6 +211,9 @@ void pacer_deliver(struct pacer *pacer, uint64_t now_us,
     double rate =
         (double)(++pacer->delivered - stamp->delivered) / (span_us + 1);
 
+    if (pacer->round_rate == 0 || queue_us < pacer->round_queue_us) {
+        pacer->round_queue_us = queue_us;
+    }
     pacer->in_flight--;
     pacer->delivered_us = now_us;
     pacer->requested_us = stamp->sent_us;
@@ -188,10 +226,24 @@ void pacer_deliver(struct pacer *pacer, uint64_t now_us,
     }
 }
 
+void pacer_cancel(struct pacer *pacer, unsigned count) {
+    pacer->in_flight -= count;
+    pacer->credit += count;
+    pacer->is_underused |= count != 0;
+}
+
 void pacer_settle(struct pacer *pacer, const struct pacer_stamp *stamp,
                   unsigned count, unsigned lost) {
+    if (count == 0) {
+        return;
+    }
     pacer->in_flight -= lost;
-    if (stamp->is_draining) {
+    pacer->round_lost += lost;
+    pacer->recent_loss += ((double)lost / count - pacer->recent_loss) / 16;
+    if (pacer->recent_loss > LOSS_HEAVY && pacer->phase == PHASE_RAMP) {
+        lower_rate(pacer, delivery_rate(pacer) / 2, PHASE_DRAIN);
+    }
+    if (stamp->is_draining && !pacer->is_congested) {
         double kept = 1 - (double)count / LOSS_MEMORY;
 
         pacer->drain_count = pacer->drain_count * kept + count;
@@ -199,12 +251,15 @@ void pacer_settle(struct pacer *pacer, const struct pacer_stamp *stamp,
     }
 }
 
-void pacer_fit_burst(struct pacer *pacer, unsigned count, unsigned arrived) {
+void pacer_fit_burst(struct pacer *pacer, const struct pacer_stamp *stamp,
+                     unsigned count, unsigned arrived) {
     unsigned lost = count - arrived;
 
     if (arrived != 0 && lost > BATCH_MIN && 3 * lost > count) {
         pacer->burst = (unsigned)clamp_real(arrived, BATCH_MIN, pacer->burst);
-    } else if (lost == 0 && count >= pacer->burst &&
+    } else if (arrived == 0 && count != 0 && stamp->is_alone) {
+        pacer->burst = (unsigned)larger_real(pacer->burst / 2, BATCH_MIN);
+    } else if (8 * lost <= count && count >= pacer->burst &&
                pacer->burst < pacer->burst_max) {
         pacer->burst++;
     }

@@ -19,7 +19,8 @@ struct pacer {
     unsigned in_flight; /* requested, and neither delivered nor lost */
     unsigned burst;     /* pieces that its queue is believed to hold */
     unsigned burst_max;
-    double credit; /* pieces that may be requested at `credit_us` */
+    bool is_shared; /* by all paths; its rounds count unless they are slow */
+    double credit;  /* pieces that may be requested at `credit_us` */
     uint64_t credit_us;
     double rtt_us; /* smoothed; 0 if unknown */
     double rtt_min_us;
@@ -31,11 +32,16 @@ struct pacer {
     double goal;           /* a rate that would show spare capacity */
     double drain_lost;     /* of `drain_count` pieces requested in a drain */
     double drain_count;
+    double recent_loss; /* the share of a request, smoothed */
+    bool is_congested;  /* the last round met a standing queue or heavy loss */
     unsigned phase;
     unsigned rounds;
     uint64_t round_us; /* its start */
     uint64_t round_delivered;
     double round_rate;
+    double round_queue_us; /* the least delay */
+    unsigned round_requested;
+    unsigned round_lost;
     bool is_underused; /* something else has limited this round */
 };
 
@@ -49,7 +55,7 @@ struct pacer_stamp {
     bool is_draining;
 };
 
-void pacer_begin(struct pacer *pacer, unsigned burst);
+void pacer_begin(struct pacer *pacer, unsigned burst, bool is_shared);
 /* Allows a burst if nothing is in flight. For the start of a download. */
 void pacer_restart(struct pacer *pacer);
 
@@ -64,12 +70,16 @@ struct pacer_stamp pacer_request(struct pacer *pacer, uint64_t now_us,
 /* Records a round trip. It precedes the delivery of its piece. */
 void pacer_time(struct pacer *pacer, uint64_t now_us,
                 const struct pacer_stamp *stamp);
+/* `rtt_min_us` is that of the piece's own path. */
 void pacer_deliver(struct pacer *pacer, uint64_t now_us,
-                   const struct pacer_stamp *stamp);
+                   const struct pacer_stamp *stamp, double rtt_min_us);
+/* Returns the credit for requested pieces that do not exist. */
+void pacer_cancel(struct pacer *pacer, unsigned count);
 /* Ends a request for `count` pieces, of which `lost` have not arrived. */
 void pacer_settle(struct pacer *pacer, const struct pacer_stamp *stamp,
                   unsigned count, unsigned lost);
 /* Learns from a request whose last pieces may have overflowed a queue. */
-void pacer_fit_burst(struct pacer *pacer, unsigned count, unsigned arrived);
+void pacer_fit_burst(struct pacer *pacer, const struct pacer_stamp *stamp,
+                     unsigned count, unsigned arrived);
 
 #endif

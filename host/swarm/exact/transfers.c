@@ -149,7 +149,8 @@ static struct transfer_path *use_transfer_path(struct transfers *all,
         path->address = *to;
         pacer_begin(&path->pacer,
                     (unsigned)least_u64(OPENING_SIZE / all->source.piece_size,
-                                        TRANSFER_WORD_BITS));
+                                        TRANSFER_WORD_BITS),
+                    false);
     }
     path->next = all->paths;
     all->paths = path;
@@ -243,7 +244,7 @@ static bool try_piece_request(struct payload_download *transfer) {
     uint64_t count;
 
     if (wanted == 0) {
-        pacer->is_underused = true;
+        pacer->is_underused |= !transfer->is_silent;
         return false;
     }
     count = least_u64(pacer_allow(pacer, all->clock_us, &all->due_us),
@@ -287,7 +288,7 @@ static void settle_piece_requests(struct payload_download *transfer) {
         pacer_settle(pacer, &request->stamp, count, lost);
         pacer_settle(&transfer->all->shared, &request->shared_stamp, count,
                      lost);
-        pacer_fit_burst(pacer, count, count - lost);
+        pacer_fit_burst(pacer, &request->stamp, count, count - lost);
         retire_piece_request(transfer);
     }
 }
@@ -341,6 +342,7 @@ static void drive_download(struct payload_download *transfer) {
     settle_piece_requests(transfer);
     while (!all->is_crowded && try_piece_request(transfer)) {
     }
+    transfer->path->pacer.is_underused |= all->is_crowded;
     watch_download(transfer);
 }
 
@@ -453,8 +455,8 @@ static void set_payload_size(struct payload_download *transfer, size_t size) {
         at->requested ^= beyond;
         at->missing ^= beyond;
         transfer->in_flight -= count;
-        transfer->path->pacer.in_flight -= count;
-        transfer->all->shared.in_flight -= count;
+        pacer_cancel(&transfer->path->pacer, count);
+        pacer_cancel(&transfer->all->shared, count);
     }
 }
 
@@ -465,10 +467,11 @@ static void count_delivery(struct payload_download *transfer,
 
     transfer->in_flight--;
     pacer_time(pacer, all->clock_us, &request->stamp);
-    pacer_deliver(pacer, all->clock_us, &request->stamp);
+    pacer_deliver(pacer, all->clock_us, &request->stamp, pacer->rtt_min_us);
     /* By Little's law, the mean over pieces gives the pieces under way. */
     all->shared.rtt_min_us += (pacer->rtt_min_us - all->shared.rtt_min_us) / 16;
-    pacer_deliver(&all->shared, all->clock_us, &request->shared_stamp);
+    pacer_deliver(&all->shared, all->clock_us, &request->shared_stamp,
+                  pacer->rtt_min_us);
 }
 
 /* What was requested before a response, and is still missing, is lost soon. */
@@ -547,7 +550,7 @@ struct transfers *transfers_open(const struct transfer_port *port,
         all->source.port = *port;
         all->source.piece_size = datagram_size - TRANSFER_AT_PIECE;
         all->due_us = UINT64_MAX;
-        pacer_begin(&all->shared, PACER_BUFFER_COUNT);
+        pacer_begin(&all->shared, PACER_BUFFER_COUNT, true);
     }
     return all;
 }
