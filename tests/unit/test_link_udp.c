@@ -169,6 +169,75 @@ static void calls_go_again_by_themselves(void **state) {
     talk(&stage, &to);
 }
 
+/* Runs of equal sizes, which grow, shrink and exceed both limits of a batch. */
+static const struct {
+    unsigned count;
+    size_t size;
+} runs[] = {{45, 1200}, {1, 700}, {2, 1200}, {70, 256},
+            {3, 9},     {2, 300}, {3, 1200}};
+
+enum { RUN_DATAGRAMS = 126 };
+
+static size_t size_in_runs(unsigned index) {
+    size_t run = 0;
+
+    for (; index >= runs[run].count; run++) {
+        index -= runs[run].count;
+    }
+    return runs[run].size;
+}
+
+static void take_run(void *context, const struct qres_link_effect *effect) {
+    uint8_t expected[QRES_DATAGRAM_MAX];
+
+    (void)context;
+    if (effect->kind == QRES_LINK_DATAGRAM) {
+        memset(expected, (int)heard_count, sizeof expected);
+        assert_int_equal(effect->size, size_in_runs(heard_count));
+        assert_memory_equal(effect->bytes, expected, effect->size);
+        if (++heard_count == RUN_DATAGRAMS) {
+            uv_stop(sockets[0].timer.loop);
+        }
+    }
+}
+
+static void send_runs(struct stage *stage, const struct qres_address *to) {
+    uint64_t expected = sockets[0].sent_bytes;
+    uint8_t bytes[QRES_DATAGRAM_MAX];
+
+    sockets[1].host.effect = take_run;
+    heard_count = 0;
+    for (unsigned i = 0; i < RUN_DATAGRAMS; i++) {
+        memset(bytes, (int)i, sizeof bytes);
+        link_udp_send(&sockets[0], to, bytes, size_in_runs(i));
+        expected +=
+            qres_link_address_cost(to, size_in_runs(i) + QRES_LINK_OVERHEAD);
+    }
+    (void)uv_run(&stage->loop, UV_RUN_DEFAULT);
+    assert_int_equal(heard_count, RUN_DATAGRAMS);
+    assert_int_equal(sockets[0].sent_bytes, expected);
+    sockets[1].host.effect = take;
+    heard_count = 0;
+}
+
+static void batches_keep_order_and_sizes(void **state) {
+    struct qres_address to;
+    struct stage stage;
+
+    (void)state;
+    set_stage(&stage);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(link_udp_open(&sockets[i], &stage.loop,
+                                       &stage.configs[i], "127.0.0.1", 0),
+                         0);
+    }
+    to = address_of(&sockets[1], "127.0.0.1");
+    link_udp_send(&sockets[0], &to, (const uint8_t *)"well?", 6);
+    (void)uv_run(&stage.loop, UV_RUN_DEFAULT);
+    send_runs(&stage, &to);
+    talk(&stage, &to);
+}
+
 struct text {
     const char *name; /* what is read */
     const char *back; /* what is written then; NULL: it is none */
@@ -223,6 +292,7 @@ int main(void) {
 
     ROWS_TABLE(&rows, sockets_talk, places);
     ROWS_TEST(&rows, calls_go_again_by_themselves);
+    ROWS_TEST(&rows, batches_keep_order_and_sizes);
     ROWS_TABLE(&rows, addresses_are_read, texts);
     return rows_run("udp", &rows);
 }

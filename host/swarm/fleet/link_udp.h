@@ -6,6 +6,7 @@
 #ifndef QRES_HOST_LINK_UDP_H
 #define QRES_HOST_LINK_UDP_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/socket.h>
@@ -40,17 +41,31 @@ void link_address_write(const struct qres_address *address,
 
 #include <uv.h>
 
+/* Datagrams that wait to be sent in one system call. */
+struct link_batch {
+    struct qres_address to;
+    size_t segment; /* the size of each datagram */
+    size_t size;
+    uint8_t bytes[48000]; /* more than a transfer requests at once */
+};
+
 /* Fields belong to link_udp.c. It may not move while it is open. */
 struct link_udp {
     struct qres_link_session session;
     struct qres_link_config config; /* of the session */
     struct qres_link_config host;   /* as it was given */
     uv_udp_t socket;
+    uv_poll_t watcher; /* of the socket; initialised if it has `data` */
+    int descriptor;
     uv_timer_t timer;
+    uv_prepare_t before_poll; /* these two run while sending is unfinished */
+    uv_check_t after_poll;
     uint64_t unsent;     /* datagrams that the system did not take */
     uint64_t sent_bytes; /* with UDP and IP */
     uint8_t is_ipv4;     /* 1: of the socket, as this machine lacks IPv6 */
-    uint8_t received[QRES_DATAGRAM_MAX + QRES_LINK_OVERHEAD + 1];
+    bool can_batch;
+    struct link_batch batch;
+    uint8_t received[1 << 16];
 };
 
 /*
@@ -66,7 +81,11 @@ int link_udp_open(struct link_udp *udp, uv_loop_t *loop,
                   const struct qres_link_config *config, const char *host,
                   unsigned port);
 
-/* Says 1 to QRES_DATAGRAM_MAX bytes to an address. */
+/*
+ * Sends 1 to QRES_DATAGRAM_MAX bytes to an address. Datagrams keep their order.
+ * A long one may wait for others until the loop's current phase ends, and is
+ * counted only then.
+ */
 void link_udp_send(struct link_udp *udp, const struct qres_address *to,
                    const uint8_t *bytes, size_t size);
 

@@ -16,6 +16,7 @@
  * file in the directory refuses the children whose first argument is its name.
  */
 #include <dlfcn.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <poll.h>
@@ -156,8 +157,14 @@ static int is_lost(void) {
 ssize_t sendmsg(int fd, const struct msghdr *message, int flags) {
     const struct sockaddr_in *to = message->msg_name;
     int is_udp = to != NULL && to->sin_family == AF_INET;
-    ssize_t size = is_udp && is_lost() ? (ssize_t)message->msg_iov->iov_len
-                                       : NEXT(sendmsg)(fd, message, flags);
+    ssize_t size;
+
+    if (message->msg_controllen != 0 && is_udp) { /* a batch: send it singly */
+        errno = EIO;
+        return -1;
+    }
+    size = is_udp && is_lost() ? (ssize_t)message->msg_iov->iov_len
+                               : NEXT(sendmsg)(fd, message, flags);
 
     if (size > 0 && is_udp) {
         if (sent_count == DATAGRAMS_MAX) {
