@@ -413,9 +413,10 @@ static bool write_piece_run(struct payload_download *transfer) {
                                     transfer->run, size);
 }
 
-static enum transfer_state keep_piece(struct payload_download *transfer,
-                                      size_t index, const uint8_t *bytes,
-                                      size_t size) {
+static enum transfer_state keep_payload_piece(struct payload_download *transfer,
+                                              size_t index,
+                                              const uint8_t *bytes,
+                                              size_t size) {
     size_t offset = index * transfer->all->source.piece_size;
     uint64_t *held = &transfer->words[index / TRANSFER_WORD_BITS].held;
     uint64_t bit = UINT64_C(1) << index % TRANSFER_WORD_BITS;
@@ -524,9 +525,9 @@ static enum transfer_state take_response(struct payload_download *transfer,
     match_response(transfer, qres_load16(bytes + TRANSFER_AT_SERIAL),
                    index / TRANSFER_WORD_BITS,
                    (uint64_t)is_piece << index % TRANSFER_WORD_BITS);
-    return is_piece
-               ? keep_piece(transfer, index, bytes + TRANSFER_AT_PIECE, size)
-               : TRANSFER_RUNNING;
+    return is_piece ? keep_payload_piece(transfer, index,
+                                         bytes + TRANSFER_AT_PIECE, size)
+                    : TRANSFER_RUNNING;
 }
 
 static struct payload_download *find_download(const struct transfers *all,

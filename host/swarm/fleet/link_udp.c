@@ -105,7 +105,7 @@ static int send_segments(struct link_udp *udp, size_t at, size_t size) {
  * route may refuse batches, as when its datagrams need fragments. Then they go
  * one by one.
  */
-static void send_batch(struct link_udp *udp) {
+static void send_link_batch(struct link_udp *udp) {
     struct link_batch *batch = &udp->batch;
     bool is_sent =
         batch->size > batch->segment && send_segments(udp, 0, batch->size) == 0;
@@ -125,7 +125,7 @@ static void send_batch(struct link_udp *udp) {
 
 /* Does what sending has put off. */
 static void finish_sending(struct link_udp *udp) {
-    send_batch(udp);
+    send_link_batch(udp);
     (void)uv_prepare_stop(&udp->before_poll);
     (void)uv_check_stop(&udp->after_poll);
     set_timer(udp);
@@ -152,7 +152,7 @@ static void put(struct link_udp *udp, const struct qres_link_effect *effect) {
 
     if (effect->size > batch->segment ||
         memcmp(&effect->address, &batch->to, sizeof batch->to) != 0) {
-        send_batch(udp);
+        send_link_batch(udp);
     }
     if (batch->size == 0) {
         batch->to = effect->address;
@@ -164,7 +164,7 @@ static void put(struct link_udp *udp, const struct qres_link_effect *effect) {
         effect->size < batch->segment ||
         batch->size == SEGMENTS_MAX * batch->segment ||
         batch->size + batch->segment > sizeof batch->bytes) {
-        send_batch(udp);
+        send_link_batch(udp);
     } else {
         finish_sending_soon(udp);
     }
@@ -245,17 +245,17 @@ static bool receive_batch(struct link_udp *udp) {
         qres_link_receive(&udp->session, link_udp_now(), &address,
                           udp->received + at,
                           size - at < segment ? size - at : segment);
-        send_batch(udp); /* the next datagram may keep the host busy */
+        send_link_batch(udp); /* the next datagram may keep the host busy */
     }
     return true;
 }
 
-static void on_readable(uv_poll_t *watcher, int status, int events) {
+static void on_link_readable(uv_poll_t *watcher, int status, int events) {
     struct link_udp *udp = watcher->data;
 
     (void)events;
     if (status < 0) { /* libuv has stopped; the read clears the error */
-        (void)uv_poll_start(watcher, UV_READABLE, on_readable);
+        (void)uv_poll_start(watcher, UV_READABLE, on_link_readable);
     }
     for (unsigned i = 0; i < READS_MAX && receive_batch(udp); i++) {
         if (uv_is_closing((uv_handle_t *)watcher)) {
@@ -280,7 +280,7 @@ static int bind_to(struct link_udp *udp, const char *host, unsigned port) {
                : uv_udp_bind(&udp->socket, (struct sockaddr *)&four, 0);
 }
 
-static int watch_socket(struct link_udp *udp, uv_loop_t *loop) {
+static int watch_link_socket(struct link_udp *udp, uv_loop_t *loop) {
     int result = uv_fileno((uv_handle_t *)&udp->socket, &udp->descriptor);
 
     if (result == 0) {
@@ -295,7 +295,7 @@ static int watch_socket(struct link_udp *udp, uv_loop_t *loop) {
     udp->can_batch = setsockopt(udp->descriptor, IPPROTO_UDP, UDP_GRO,
                                 &(int){1}, sizeof(int)) == 0;
 #endif
-    return uv_poll_start(&udp->watcher, UV_READABLE, on_readable);
+    return uv_poll_start(&udp->watcher, UV_READABLE, on_link_readable);
 }
 
 int link_udp_open(struct link_udp *udp, uv_loop_t *loop,
@@ -330,12 +330,12 @@ int link_udp_open(struct link_udp *udp, uv_loop_t *loop,
 
         (void)uv_recv_buffer_size((uv_handle_t *)&udp->socket, &size);
     }
-    return result == 0 ? watch_socket(udp, loop) : result;
+    return result == 0 ? watch_link_socket(udp, loop) : result;
 }
 
 void link_udp_close(struct link_udp *udp) {
     qres_link_end(&udp->session);
-    send_batch(udp);
+    send_link_batch(udp);
     sodium_memzero(&udp->config.pair, sizeof udp->config.pair);
     sodium_memzero(&udp->host.pair, sizeof udp->host.pair);
     uv_close((uv_handle_t *)&udp->timer, NULL);
