@@ -13,7 +13,11 @@ static const struct cli_command action_table[ACTION_COUNT] = {
     [ACTION_CREATE] =
         {"create", "DIR", "create a swarm that trains your model",
          "Writes one join file per member and a copy of the model to the new "
-         "directory DIR, and prints the swarm's guarantees and traffic.",
+         "directory DIR, and prints the swarm's guarantees and traffic. A step "
+         "is the weighted mean at the precision of each array's type, for up "
+         "to "
+         "67108864 weights. Only --bits, --coefficients, --daily-bytes and "
+         "--microcontrollers give up accuracy to save traffic.",
          1, 1, "qres swarm create trial --members 4 --model initial.npz\n"},
     [ACTION_RUN] =
         {"run", "DIR|JOIN_FILE [-- COMMAND...]",
@@ -149,14 +153,15 @@ static const struct cli_option action_options[] = {
      "always-on members and more traffic. All members then count equally",
      FIELD(untrusted), ACTION(CREATE), 0, OPTION_FLAG},
     {"masked", NULL, NULL,
-     "use secure aggregation: members see only the mean change of each fixed "
-     "group, which trains only while all its members do. Masks protect against "
-     "one curious member, not a malicious one, and are not differential "
-     "privacy. A change has 32 bits per weight",
+     "use secure aggregation in fixed groups, each of which trains only while "
+     "all its members do. Masks reveal the sum of the other members' changes, "
+     "and only noise protects a member from what that sum shows. A change has "
+     "64 bits per weight",
      FIELD(masked), ACTION(CREATE), 0, OPTION_FLAG},
     {"group", "G", NULL,
      "with --masked: minimum size of a group, from 3 to 6. Larger groups hide "
-     "more, but stop more often (default: 5, or 3 with fewer than 10 members)",
+     "more, but stop more often (default: 5, or all members if there are "
+     "fewer)",
      FIELD(group), ACTION(CREATE), 0, OPTION_COUNT},
     {"block-epsilon", "E", NULL,
      "train a private classifier in one step, from qres.class_sums() in "
@@ -168,14 +173,21 @@ static const struct cli_option action_options[] = {
      "(default: 50)",
      FIELD(privacy_blocks), ACTION(CREATE), 0, OPTION_COUNT},
     {"bits", "N", NULL,
-     "bits per weight of a change: 4, 8, 24, or 64 for the exact mean "
-     "(default: 64 up to 2048 weights, 8 up to 8192, otherwise 4; with "
-     "--daily-bytes 4, or 64 up to 64 weights if that fits)",
+     "round each change to 4, 8 or 24 bits per weight, or send it in 64. "
+     "Integer arrays then stay local, and more than 1048576 weights require "
+     "--coefficients (default: no rounding; 4 with --coefficients; with "
+     "--daily-bytes 64 if that fits, otherwise 4)",
      FIELD(bits), ACTION(CREATE), 0, OPTION_COUNT},
+    {"coefficients", "K", NULL,
+     "project the model to at most K values, which costs accuracy: 1 to 8192, "
+     "or 1048576 (default: no projection)",
+     FIELD(coefficients), ACTION(CREATE), 0, OPTION_COUNT},
     {"range", "X", NULL,
-     "how far training can move a weight, from 1 to 8000000. Below 64 bits, "
-     "weights have a resolution of about a billionth of X (default: 1000, or "
-     "no limit with 64 bits)",
+     "limit on the norm of a change, from 1 to 8000000 (default: none). In a "
+     "swarm that rounds, X also limits how far a weight can move, at a "
+     "resolution of about X / 10^9 (default: 1000). With --masked, X limits "
+     "the change of a weight per step, at a resolution of X / 2^62, from 1e-18 "
+     "to 1e18 (default: 1048576)",
      FIELD(range), ACTION(CREATE), 0, OPTION_TEXT},
     {"microcontrollers", NULL, NULL,
      "fit members with 64 KB of RAM, by using at most 512 coefficients and, "
@@ -304,7 +316,8 @@ static const struct cli_option action_options[] = {
      FIELD(publishers), ACTION(INIT), 0, OPTION_TEXT},
     {"daily-bytes", "SIZE", NULL,
      "budget for what a member sends per day, as in 1M, met by longer steps "
-     "and then fewer coefficients. A member that reaches it stops repeating "
+     "and then, without --masked, by 4 bits and fewer coefficients. A member "
+     "that reaches it stops repeating "
      "large datagrams, but still sends each change",
      FIELD(daily_bytes), ACTION(CREATE), 0, OPTION_TEXT},
     {"daily-bytes", "SIZE", NULL,

@@ -67,7 +67,8 @@ static int has_valid_bits(const struct qres_training *training,
     if (qres_training_has_groups(training)) {
         return qres_policy_is_extended(policy) && training->faults == 0 &&
                policy->datagram >= QRES_MASKED_DATAGRAM_MIN &&
-               training->norm <= QRES_MASKED_NORM_MAX;
+               (training->norm <= QRES_MASKED_NORM_MAX ||
+                qres_training_has_payloads(training));
     }
     if (training->change_bits == QRES_PRECISE_BITS) {
         return qres_policy_is_extended(policy) ||

@@ -34,22 +34,43 @@ static void check_round_trip(struct model_file *model) {
     FUZZ_REQUIRE(model_file_project(&change, &training, &value, &fault) ==
                  QRES_OK);
     FUZZ_REQUIRE(value == 0);
-    model_file_digest(model, digests[0]);
-    model_file_digest(&again, digests[1]);
+    FUZZ_REQUIRE(model_file_digest(model, digests[0]) == QRES_OK);
+    FUZZ_REQUIRE(model_file_digest(&again, digests[1]) == QRES_OK);
     FUZZ_REQUIRE(memcmp(digests[0], digests[1], MODEL_DIGEST_SIZE) == 0);
     model_file_free(&again);
     output_close(&out);
 }
 
+/* Unpacking a packed model changes only what packing has rounded. */
+static void check_packing(struct model_file *model) {
+    const size_t size = model_file_packed_size(model);
+    uint8_t *packed = malloc(2 * size);
+    struct fault fault = {0};
+
+    FUZZ_REQUIRE(packed != NULL);
+    model_file_pack(model, model, packed);
+    FUZZ_REQUIRE(model_file_unpack(model, model, packed, size, &fault) ==
+                 QRES_OK);
+    model_file_pack(model, model, packed + size);
+    FUZZ_REQUIRE(memcmp(packed, packed + size, size) == 0);
+    free(packed);
+}
+
 static void check_file(const uint8_t *data, size_t size) {
+    static const enum model_mode modes[] = {
+        MODEL_EXACT, MODEL_STATISTICS_LOCAL_IF_NAMED, MODEL_STATISTICS_AVERAGED,
+        MODEL_STATISTICS_TRAINED};
     struct fault fault = {0};
     struct model_file model;
 
     if (model_file_parse(&model, data, size, &fault) == QRES_OK) {
-        check_round_trip(&model);
-        model_file_assign_roles(&model, MODEL_STATISTICS_AVERAGED);
-        if (model_file_match(&model, &model, &fault) == QRES_OK) {
-            check_round_trip(&model);
+        for (size_t i = 0; i < sizeof modes / sizeof modes[0]; i++) {
+            model_file_assign_roles(&model, modes[i]);
+            if (model.weights != 0 &&
+                model_file_match(&model, &model, &fault) == QRES_OK) {
+                (modes[i] == MODEL_EXACT ? check_packing
+                                         : check_round_trip)(&model);
+            }
         }
         model_file_free(&model);
     } else {

@@ -298,6 +298,7 @@ static enum exit_code request(struct model_client *client, const char *suffix) {
         }
         qres_buffer_free(&response->bytes);
         memset(response, 0, sizeof *response);
+        client->values = (struct qres_cell){0};
         result = http_call(&client->call, response, &fault);
         was_reached = was_reached || response->was_connected;
         is_temporary = result == QRES_OK
@@ -352,9 +353,9 @@ static void write_submitted_metrics(const struct options *options,
 }
 
 /* Frees the JSON, and returns the binary form or NULL. */
-static char *append_binary64(char *text, size_t *size, const double *values,
-                             size_t count) {
-    uint8_t *bytes = malloc(4 + *size + 8 * count);
+static char *append_binary(char *text, size_t *size, const double *values,
+                           size_t count, struct qres_cell models) {
+    uint8_t *bytes = malloc(4 + *size + 8 * count + models.size);
 
     if (bytes != NULL) {
         qres_store32(bytes, (uint32_t)*size);
@@ -363,8 +364,11 @@ static char *append_binary64(char *text, size_t *size, const double *values,
             qres_store64(bytes + 4 + *size + 8 * i,
                          swarm_binary64_bits(values[i]));
         }
+        if (models.size != 0) {
+            memcpy(bytes + 4 + *size + 8 * count, models.text, models.size);
+        }
     }
-    *size += 4 + 8 * count;
+    *size += 4 + 8 * count + models.size;
     free(text);
     return (char *)bytes;
 }
@@ -411,7 +415,7 @@ static char *format_submission(struct model_client *client,
         return NULL;
     }
     if (client->is_exact) {
-        text = append_binary64(text, &size, values, count);
+        text = append_binary(text, &size, values, count, client->models);
         client->call.model_size = size;
     }
     return text;

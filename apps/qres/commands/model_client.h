@@ -23,9 +23,10 @@ struct model_client {
     double loss;                   /* the same */
     int64_t applied_steps;         /* of the model to export; 0: not given */
     bool accepts_no_model; /* status 404 for a missing model is a success */
-    bool is_exact;         /* values are submitted as binary64 */
+    bool is_exact;         /* submissions are binary */
     struct qres_cell
         values; /* of a binary response, whose `body` is its JSON */
+    struct qres_cell models; /* to submit under an exact policy */
     char token[MODEL_TOKEN_MAX + 1];
     char target[96];
     char parent[65]; /* digest to send with a submission; or empty */
@@ -48,7 +49,7 @@ enum exit_code model_client_get_chosen(struct model_client *client);
 /*
  * Submits weights and waits for the global model. With `initial`, the digest of
  * the initial weights in hexadecimal, the values are a projected change.
- * An abstention has no values.
+ * An abstention has no values, and neither has a submission of `models`.
  * If the change has expired or may have counted, it gets the newest model.
  */
 enum exit_code model_client_submit(struct model_client *client,

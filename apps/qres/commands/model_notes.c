@@ -18,10 +18,8 @@ static void print_integer_arrays(const struct model_file *initial) {
     const char *name;
     size_t count = 0;
 
-    (void)fputs(
-        "integer and Boolean arrays are not averaged, so each member keeps "
-        "its own:",
-        stdout);
+    printf("%sBoolean arrays are not averaged, so each member keeps its own:",
+           initial->mode == MODEL_EXACT ? "" : "integer and ");
     for (; (name = model_file_integer_name(initial, count)) != NULL; count++) {
         if (count < NAMED_ARRAYS_MAX) {
             visible_print(stdout, "%s '%.80s'", count == 0 ? "" : ",", name);
@@ -38,9 +36,13 @@ void print_array_roles(const struct model_file *initial) {
     const char *label = "arrays:";
 
     if (arrays.frozen + arrays.local + arrays.averaged != 0) {
-        printf("%-10s%zu frozen, %zu local, %zu averaged as statistics of "
-               "batch normalisation\n",
-               label, arrays.frozen, arrays.local, arrays.averaged);
+        printf("%-10s%zu frozen, %zu local", label, arrays.frozen,
+               arrays.local);
+        if (arrays.averaged != 0) {
+            printf(", %zu averaged as statistics of batch normalisation",
+                   arrays.averaged);
+        }
+        putchar('\n');
         label = "";
     }
     if (model_file_integer_name(initial, 0) != NULL) {

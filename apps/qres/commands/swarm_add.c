@@ -138,6 +138,10 @@ static int add_nodes(struct issuer *issuer, const struct options *options,
     uint64_t model = 0;
     int result = swarm_plan_growth(issuer, count, options->like, &model, fault);
 
+    /* The only group of a small swarm is no reason for more small groups. */
+    if (size != 0 && swarm_active_nodes(issuer) < SWARM_GROUP_SIZE) {
+        parts = count < SWARM_GROUP_SIZE ? 1 : count / SWARM_GROUP_SIZE;
+    }
     for (uint32_t i = 0; result == QRES_OK && i < parts; i++) {
         result = swarm_add(issuer, model, (count + i) / parts, issuance, fault);
         if (result == QRES_OK && !options->quiet && size != 0) {

@@ -21,13 +21,16 @@
 #include "swarm_training.h"
 #include "wall_clock.h"
 
-#define CREATE_STEP_MIN_S   0.1
-#define CREATE_RANGE        1000
-#define CREATE_RANGE_MAX    8e6 /* leaves 8 fraction bits */
-#define CREATE_GROUP_SIZE   5   /* if two such groups fit */
-#define CREATE_GROUPS_SHOWN 4
-#define CREATE_BLOCKS       50 /* bench/results/class_sums.md */
-#define CREATE_EPSILON_MIN  0.1
+#define CREATE_STEP_MIN_S     0.1
+#define CREATE_RANGE          1000   /* of a swarm that rounds */
+#define CREATE_RANGE_MAX      8e6    /* leaves 8 fraction bits */
+#define CREATE_LANE_RANGE     0x1p20 /* of a swarm with masks */
+#define CREATE_LANE_RANGE_MAX 1e18
+#define CREATE_LANE_BITS      62
+#define CREATE_NOISE_BITS     20 /* the fraction bits of an exact policy */
+#define CREATE_GROUPS_SHOWN   4
+#define CREATE_BLOCKS         50 /* bench/results/class_sums.md */
+#define CREATE_EPSILON_MIN    0.1
 /* Exceeds any clipped sum with its noise, at that epsilon and above. */
 #define CREATE_PRIVATE_RANGE 4000
 /* With fewer members, no robust rule gains reliably under attack. */
@@ -144,11 +147,12 @@ static enum exit_code read_block_privacy(struct join_privacy *privacy,
 /* Reads the options that require an extended policy. */
 static enum exit_code read_extensions(struct swarm_facts *facts,
                                       const struct options *options) {
-    const char *given = options->bits != 0        ? "--bits"
-                        : options->deadline != 0  ? "--deadline"
-                        : options->early_steps    ? "--early-steps"
-                        : options->no_early_steps ? "--no-early-steps"
-                                                  : NULL;
+    const char *given = options->bits != 0           ? "--bits"
+                        : options->coefficients != 0 ? "--coefficients"
+                        : options->deadline != 0     ? "--deadline"
+                        : options->early_steps       ? "--early-steps"
+                        : options->no_early_steps    ? "--no-early-steps"
+                                                     : NULL;
     unsigned bits = options->bits;
 
     if (given != NULL && options->block_epsilon != NULL) {
@@ -172,6 +176,14 @@ static enum exit_code read_extensions(struct swarm_facts *facts,
                          "invalid --bits value '%u': expected 4, 8, 24 or 64",
                          bits);
     }
+    if (options->coefficients > QRES_LENGTH_MAX &&
+        options->coefficients != QRES_TRAINING_COEFFICIENTS_MAX) {
+        return say_usage(
+            "swarm",
+            "invalid --coefficients value '%u': expected 1 to %d, or %u",
+            (unsigned)options->coefficients, QRES_LENGTH_MAX,
+            (unsigned)QRES_TRAINING_COEFFICIENTS_MAX);
+    }
     if (options->early_steps &&
         (options->no_early_steps || facts->is_untrusted)) {
         return say_usage(
@@ -184,6 +196,7 @@ static enum exit_code read_extensions(struct swarm_facts *facts,
                   "then rush the steps");
     }
     facts->bits = bits;
+    facts->coefficients = options->coefficients;
     facts->deadline_s = options->deadline;
     facts->has_early_steps =
         options->early_steps ||
@@ -202,8 +215,10 @@ static enum exit_code check_mask_conflicts(const struct options *options) {
             ? "--block-epsilon, which protects class sums with noise instead"
         : options->microcontrollers
             ? "--microcontrollers, because only qresd can mask a change"
-        : options->bits != 0 ? "--bits, because a masked change always has 32"
-                             : NULL;
+        : options->bits != 0 ? "--bits, because a masked change always has 64"
+        : options->coefficients != 0
+            ? "--coefficients, because a masked change is never projected"
+            : NULL;
 
     if (!options->masked && options->group != 0) {
         return say_usage(
@@ -219,10 +234,9 @@ static enum exit_code check_mask_conflicts(const struct options *options) {
 
 static enum exit_code read_groups(struct swarm_facts *facts,
                                   const struct options *options) {
-    unsigned size = options->group != 0 ? options->group
-                    : facts->members >= 2 * CREATE_GROUP_SIZE
-                        ? CREATE_GROUP_SIZE
-                        : GROUP_SIZE_MIN;
+    unsigned usual =
+        (unsigned)fmax(GROUP_SIZE_MIN, fmin(facts->members, SWARM_GROUP_SIZE));
+    unsigned size = options->group != 0 ? options->group : usual;
 
     if (!options->masked) {
         return EXIT_CODE_DONE;
@@ -246,21 +260,32 @@ static enum exit_code read_groups(struct swarm_facts *facts,
     return EXIT_CODE_DONE;
 }
 
-/* The range also limits the norm of a change. */
-static enum exit_code read_range(struct qres_training *training,
+/* With masks, the range scales the lanes. Otherwise it limits a change's norm. */
+static enum exit_code read_range(struct qres_training *training, bool is_exact,
                                  const struct options *options) {
-    double range = CREATE_RANGE;
+    double min = options->masked ? 1 / CREATE_LANE_RANGE_MAX : 1;
+    double max = options->masked ? CREATE_LANE_RANGE_MAX : CREATE_RANGE_MAX;
+    double range = options->masked                  ? CREATE_LANE_RANGE
+                   : options->block_epsilon != NULL ? CREATE_PRIVATE_RANGE
+                                                    : CREATE_RANGE;
 
-    if (options->block_epsilon != NULL) {
-        range = CREATE_PRIVATE_RANGE;
-    } else if (options->range != NULL &&
-               !scalar_parse_real(options->range, 1, CREATE_RANGE_MAX,
-                                  &range)) {
+    if (options->range != NULL &&
+        !scalar_parse_real(options->range, min, max, &range)) {
         return say_usage("swarm",
-                         "invalid --range value '%s': expected 1 to %.0f",
-                         options->range, CREATE_RANGE_MAX);
+                         "invalid --range value '%s': expected %.7g to %.7g",
+                         options->range, min, max);
     }
-    training->fraction_bits = (uint8_t)fmax(29 - ilogb(range), 8);
+    if (options->masked) {
+        training->gain =
+            (uint32_t)(CREATE_LANE_BITS - 1 - ilogb(nextafter(range, 0)));
+    }
+    if (is_exact && (options->masked || options->range == NULL)) {
+        training->fraction_bits = CREATE_NOISE_BITS;
+        training->norm = INT32_MAX; /* no limit */
+        return EXIT_CODE_DONE;
+    }
+    training->fraction_bits = (uint8_t)fmin(fmax(29 - ilogb(range), 8),
+                                            is_exact ? CREATE_NOISE_BITS : 30);
     training->norm = (uint32_t)ldexp(range, training->fraction_bits);
     return EXIT_CODE_DONE;
 }
@@ -354,20 +379,12 @@ static void print_masks(const struct swarm_founding *founding,
 
     printf("trust:    one malicious member can control the model, and an "
            "always-on one can extract data\n"
-           "privacy:  Masks protect against one curious member, not a "
-           "malicious one, and are not differential privacy.\n"
-           "          a member sees at most the mean change of each group, and "
-           "can subtract its own\n"
-           "          example counts, losses and metrics are visible\n"
+           "privacy:  Masks reveal the sum of the other members' changes, and "
+           "only noise protects a member from what that sum shows.\n"
+           "          example counts and the names of metrics are visible\n"
            "          %u members of a group of %u can together read the last "
            "one's change\n",
            size - 1, size);
-    if (size == GROUP_SIZE_MIN) {
-        printf("          the mean of two changes resembles both; for a neural "
-               "network, use --group %d%s\n",
-               CREATE_GROUP_SIZE,
-               facts->members < CREATE_GROUP_SIZE ? " with more members" : "");
-    }
     printf("          with authority.key or the join files, anyone can pose as "
            "a member's group and read its change\n%s"
            "mean:     a member's first example count remains its weight within "
@@ -417,70 +434,49 @@ static const char *format_step(const struct swarm_founding *founding,
     return step_s < 600 ? out : format_duration(step_s, out);
 }
 
-/* Compares chosen bits with the default, and the default with other bits. */
-static void print_bit_costs(const struct swarm_founding *founding,
-                            const struct swarm_facts *facts) {
-    unsigned bits = founding->training.change_bits;
-    struct swarm_founding other = *founding;
-    struct swarm_facts other_facts = *facts;
-    char text[2][QUANTITY_SIZE];
-    double memory[2];
+static void print_precision(const struct qres_training *training) {
+    bool is_projected =
+        qres_training_coefficients(training) < training->weights;
 
-    other_facts.bits = 0;
-    other_facts.group_size = 0;
-    (void)!swarm_plan(&other, &other_facts);
-    if (other.training.change_bits == bits) {
-        other_facts.bits = bits == QRES_EXACT_BITS ? 8 : QRES_EXACT_BITS;
-        (void)!swarm_plan(&other, &other_facts); /* it may exceed the budget */
-    }
-    printf(": %s per step, against %s %swith %s%u%s\n",
-           format_traffic(swarm_plan_traffic(founding).mean, text[0]),
-           format_traffic(swarm_plan_traffic(&other).mean, text[1]),
-           founding->groups != 0 ? "unmasked " : "",
-           other_facts.bits != 0 ? "--bits " : "the default of ",
-           (unsigned)other.training.change_bits,
-           other_facts.bits == 0 ? " bits" : "");
-    if (other.step_us != founding->step_us && !founding->has_early_steps) {
-        printf("          steps of %s, against %s\n",
-               format_step(founding, text[0]), format_step(&other, text[1]));
-    }
-    memory[0] = (double)swarm_plan_memory(founding);
-    memory[1] = (double)swarm_plan_memory(&other);
-    if (fmax(memory[0], memory[1]) > CREATE_NOTABLE_MEMORY) {
-        printf("          %s of memory to combine the changes, against %s\n",
-               format_traffic(memory[0], text[0]),
-               format_traffic(memory[1], text[1]));
+    if (qres_training_has_groups(training)) {
+        int bits = qres_training_lane_bits(training);
+
+        printf("range:    a weight must change by less than %.7g per step, "
+               "and changes have a resolution of %.2g; --range scales both\n",
+               ldexp(1, CREATE_LANE_BITS - bits), ldexp(1, -bits));
+    } else if (qres_training_has_payloads(training)) {
+        printf("mean:     %s, rounded once to each array's type\n",
+               training->faults == 0 ? "exact" : "clipped");
+    } else {
+        printf("bits:     %u per %s, %s\n", (unsigned)training->change_bits,
+               is_projected ? "coefficient" : "weight",
+               training->change_bits != QRES_EXACT_BITS
+                   ? "so changes are rounded"
+               : is_projected || training->faults != 0
+                   ? "so changes are not rounded"
+                   : "so the mean is exact");
     }
 }
 
-static void print_model(const struct swarm_founding *founding,
-                        const struct swarm_facts *facts) {
+static void print_model(const struct swarm_founding *founding) {
     const struct qres_training *training = &founding->training;
     unsigned count = qres_training_coefficients(training);
+    double memory = (double)swarm_plan_memory(founding);
+    char text[QUANTITY_SIZE];
 
     printf("model:    %u weight%s", (unsigned)training->weights,
            training->weights == 1 ? "" : "s");
     if (count < training->weights) {
-        printf(" in %u coefficients, which costs accuracy", count);
+        printf(" in %u coefficient%s, which costs accuracy", count,
+               count == 1 ? "" : "s");
     }
-    printf("\nbits:     %u per %s, %s", (unsigned)training->change_bits,
-           count < training->weights ? "coefficient" : "weight",
-           training->change_bits != QRES_EXACT_BITS ? "so changes are rounded"
-           : count < training->weights || training->faults != 0
-               ? "so changes are not rounded"
-               : "so the mean is exact");
-    if (founding->metrics == 0) {
-        putchar('\n');
-        return;
+    putchar('\n');
+    print_precision(training);
+    if (memory > CREATE_NOTABLE_MEMORY) {
+        printf("memory:   about %s to combine the changes\n",
+               format_traffic(memory, text));
     }
-    print_bit_costs(founding, facts);
-    if (founding->groups != 0) {
-        printf("range:    a change has a fixed resolution of %.2g and a norm "
-               "of at most %.7g; --range scales both\n",
-               ldexp(1, -training->fraction_bits),
-               ldexp(training->norm, -training->fraction_bits));
-    }
-    if (founding->metrics < QRES_METRICS_MAX) {
+    if (founding->metrics != 0 && founding->metrics < QRES_METRICS_MAX) {
         printf("metrics:  at most %u per step instead of %d, to save traffic\n",
                (unsigned)founding->metrics, QRES_METRICS_MAX);
     }
@@ -538,6 +534,9 @@ static void print_traffic(const struct swarm_founding *founding) {
                format_traffic(traffic.unseated, text));
     }
     putchar('\n');
+    if (qres_training_has_payloads(&founding->training)) {
+        puts("          lossless compression usually makes that less");
+    }
     print_traffic_limits(founding);
 }
 
@@ -649,30 +648,43 @@ static void print_new_swarm(const struct swarm_founding *founding,
         print_deadline(policy);
         print_trust(founding);
     }
-    print_model(founding, facts);
+    print_model(founding);
     print_traffic(founding);
 }
 
 /* ---- the command -------------------------------------------------------- */
 
-/* Averaging statistics requires one coefficient each, and no firmware. */
+static const char *model_source(const struct options *options) {
+    return options->flower != NULL ? options->flower : options->model;
+}
+
+/* Sharing statistics requires one coefficient each, and no firmware. */
 static int plan_for_model(struct swarm_founding *founding,
                           const struct swarm_facts *facts,
                           struct model_file *model) {
     struct qres_training *training = &founding->training;
 
+    if (model->mode == MODEL_EXACT) {
+        return swarm_plan(founding, facts);
+    }
     model_file_assign_roles(model, MODEL_STATISTICS_AVERAGED);
-    describe_model(training, model);
+    training->weights = model->weights;
     if (!facts->has_microcontrollers &&
         swarm_plan(founding, facts) == QRES_OK &&
         qres_training_coefficients(training) == training->weights) {
+        if (training->change_bits == QRES_EXACT_BITS) {
+            model_file_assign_roles(model, MODEL_STATISTICS_TRAINED);
+        }
         return QRES_OK;
     }
     model_file_assign_roles(model, MODEL_STATISTICS_LOCAL);
     if (model->weights == 0) { /* a list that only looks like statistics */
         model_file_assign_roles(model, MODEL_STATISTICS_LOCAL_IF_NAMED);
     }
-    describe_model(training, model);
+    if (model->weights == 0) { /* nothing but named statistics */
+        model_file_assign_roles(model, MODEL_STATISTICS_TRAINED);
+    }
+    training->weights = model->weights;
     return swarm_plan(founding, facts);
 }
 
@@ -686,24 +698,71 @@ static double find_least_budget(struct swarm_founding founding,
     return (double)facts.daily_bytes;
 }
 
-static enum exit_code plan_within_budget(struct swarm_founding *founding,
-                                         struct swarm_facts facts,
-                                         struct model_file *model,
-                                         const struct options *options) {
-    if (plan_for_model(founding, &facts, model) == QRES_OK) {
-        return EXIT_CODE_DONE;
+/* No model is projected unless an option asks for it. */
+static enum exit_code check_model_size(const struct model_file *model,
+                                       const struct options *options) {
+    unsigned weights = model->weights;
+
+    if (model->mode == MODEL_EXACT && weights > QRES_TRAINING_WEIGHTS_MAX) {
+        return say_usage(
+            "swarm",
+            "%s: %u weights exceed the limit of %d; mark arrays as frozen, or "
+            "project the model with --coefficients%s, which costs accuracy",
+            model_source(options), weights, QRES_TRAINING_WEIGHTS_MAX,
+            options->masked ? " instead of --masked" : "");
     }
-    return say_usage("swarm",
-                     "invalid --daily-bytes value '%s': too small for this "
-                     "swarm; use %.0f or more%s%s",
-                     options->daily_bytes,
-                     find_least_budget(*founding, facts, model),
-                     facts.bits > 4 ? ", or fewer --bits" : "",
-                     facts.step_us != 0 ? ", or omit --round" : "");
+    if (options->bits != 0 && weights > QRES_TRAINING_COEFFICIENTS_MAX &&
+        options->coefficients == 0 && options->daily_bytes == NULL) {
+        return say_usage(
+            "swarm",
+            "%s: %u weights exceed the limit of %u for --bits; omit it, or "
+            "project the model with --coefficients, which costs accuracy",
+            model_source(options), weights,
+            (unsigned)QRES_TRAINING_COEFFICIENTS_MAX);
+    }
+    if (options->block_epsilon != NULL &&
+        (weights > CHANGE_LANES_MAX || !model_file_is_blank(model))) {
+        return say_usage(
+            "swarm",
+            "%s: --block-epsilon trains only class sums; expected one array of "
+            "at most %d zeros, with a row per class and a column per feature",
+            options->model, CHANGE_LANES_MAX);
+    }
+    return EXIT_CODE_DONE;
 }
 
-static const char *model_source(const struct options *options) {
-    return options->flower != NULL ? options->flower : options->model;
+static enum exit_code plan_swarm(struct swarm_founding *founding,
+                                 const struct swarm_facts *facts,
+                                 struct model_file *model,
+                                 const struct options *options) {
+    bool is_exact = swarm_plan_is_exact(founding, facts);
+    enum exit_code code;
+
+    model_file_assign_roles(model,
+                            is_exact ? MODEL_EXACT : MODEL_STATISTICS_TRAINED);
+    code = check_model_size(model, options);
+    if (code == EXIT_CODE_DONE) {
+        code = describe_model(founding, model, model_source(options));
+    }
+    if (code != EXIT_CODE_DONE) {
+        return code;
+    }
+    if (plan_for_model(founding, facts, model) != QRES_OK) {
+        return say_usage("swarm",
+                         "invalid --daily-bytes value '%s': too small for this "
+                         "swarm; use %.0f or more%s%s",
+                         options->daily_bytes,
+                         find_least_budget(*founding, *facts, model),
+                         facts->bits > 4 ? ", or fewer --bits" : "",
+                         facts->step_us != 0 ? ", or omit --round" : "");
+    }
+    if (founding->training.change_bits == QRES_EXACT_BITS &&
+        options->range == NULL) {
+        founding->training.norm = INT32_MAX; /* no limit */
+    }
+    /* A plan that rounds can change the roles of the statistics. */
+    return is_exact ? EXIT_CODE_DONE
+                    : describe_model(founding, model, model_source(options));
 }
 
 static enum exit_code read_initial_model(const struct options *options,
@@ -728,24 +787,11 @@ static enum exit_code plan_and_write(struct swarm_founding *founding,
                                      const struct options *options) {
     struct qres_swarm_policy policy;
     struct fault fault = {0};
-    enum exit_code code;
+    enum exit_code code = plan_swarm(founding, facts, model, options);
     uint64_t needed_us;
 
-    if (founding->privacy.blocks != 0 &&
-        (model->weights > CHANGE_LANES_MAX || !model_file_is_blank(model))) {
-        return say_usage(
-            "swarm",
-            "%s: --block-epsilon trains only class sums; expected one array of "
-            "at most %d zeros, with a row per class and a column per feature",
-            options->model, CHANGE_LANES_MAX);
-    }
-    if (plan_within_budget(founding, *facts, model, options) !=
-        EXIT_CODE_DONE) {
-        return EXIT_CODE_USAGE;
-    }
-    if (founding->training.change_bits == QRES_EXACT_BITS &&
-        options->range == NULL) {
-        founding->training.norm = INT32_MAX; /* no limit */
+    if (code != EXIT_CODE_DONE) {
+        return code;
     }
     if (model_file_match(model, model, &fault) !=
         QRES_OK) { /* the statistics */
@@ -813,7 +859,8 @@ enum exit_code run_swarm_create(const struct options *options) {
             EXIT_CODE_DONE ||
         read_extensions(&facts, options) != EXIT_CODE_DONE ||
         read_groups(&facts, options) != EXIT_CODE_DONE ||
-        read_range(&founding.training, options) != EXIT_CODE_DONE ||
+        read_range(&founding.training, swarm_plan_is_exact(&founding, &facts),
+                   options) != EXIT_CODE_DONE ||
         read_first_contacts(&founding.contacts, options) != EXIT_CODE_DONE) {
         return EXIT_CODE_USAGE;
     }

@@ -194,11 +194,6 @@ enum exit_code flower_finish_swarm(const struct options *options,
         swarm_founding_undo(founding);
         return fault_say(&fault, path);
     }
-    if (qres_training_coefficients(&founding->training) <
-        founding->training.weights) {
-        say("warning: this swarm projects the model, so the result will be "
-            "less accurate than Flower's");
-    }
     return EXIT_CODE_DONE;
 }
 

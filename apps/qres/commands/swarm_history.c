@@ -40,12 +40,12 @@ static enum exit_code open_stored(struct stored_models *models,
 
 static int write_chosen_model(const struct model_client *client,
                               const struct model_history *history,
-                              struct json *json, struct fault *fault) {
+                              struct history_entry *entry, struct json *json,
+                              struct fault *fault) {
     const struct swarm_model *newest = model_history_newest(history);
     struct model_choice choice = {(uint32_t)client->applied_steps,
                                   client->options->digest};
     char digest[2 * sizeof newest->digest + 1] = "";
-    struct history_entry entry = {0};
 
     if (history->entries.count == 0 ||
         (newest == NULL && !model_client_wants_past(client))) {
@@ -56,19 +56,24 @@ static int write_chosen_model(const struct model_client *client,
         choice.digest =
             scalar_put_hex(newest->digest, sizeof newest->digest, digest);
     }
-    if (model_history_read(history, choice, &entry, fault) == QRES_OK) {
-        swarm_model_write(&entry.model, json);
+    RETURN_IF_ERROR(model_history_read(history, choice, entry, fault));
+    if (entry->model.has_arrays) {
+        swarm_model_write_head(&entry->model, json);
+    } else {
+        swarm_model_write(&entry->model, json);
     }
-    free(entry.coefficients);
-    return fault->result;
+    return QRES_OK;
 }
 
+/* As in a binary response, a packed model follows the terminated JSON. */
 static enum exit_code respond_from(struct model_client *client,
                                    const struct model_history *history,
                                    bool is_list) {
     char *text = NULL;
     size_t size = 0;
     struct json json = {.to = open_memstream(&text, &size)};
+    struct history_entry entry = {0};
+    size_t packed_size = 0;
     struct fault fault = {0};
 
     if (json.to != NULL) {
@@ -76,21 +81,37 @@ static enum exit_code respond_from(struct model_client *client,
         if (is_list) {
             model_history_write(history, SIZE_MAX, &json);
         } else {
-            (void)write_chosen_model(client, history, &json, &fault);
+            (void)write_chosen_model(client, history, &entry, &json, &fault);
         }
         json_close(&json, '}');
     }
+    if (fault.result == QRES_OK && entry.model.has_arrays &&
+        entry.model.length != 0) {
+        packed_size = entry.model.length;
+        if (fputc('\0', json.to) == EOF ||
+            fwrite(entry.model.coefficients, packed_size, 1, json.to) != 1) {
+            (void)fault_memory(&fault);
+        }
+    }
+    free(entry.coefficients);
     if (json.to == NULL || fclose(json.to) != 0) {
         (void)fault_memory(&fault);
     }
-    client->response = (struct http_response){
-        .status = 200, .bytes = {(uint8_t *)text, size, size}, .body = text};
+    client->response =
+        (struct http_response){.status = 200,
+                               .bytes = {(uint8_t *)text, size, size},
+                               .body = text,
+                               .is_model = entry.model.has_arrays};
     if (fault.result == QRES_E_FOUND) {
         say("%s: %s", client->options->state, fault.reason);
         return EXIT_CODE_NO;
     }
-    return fault.result == QRES_OK ? EXIT_CODE_DONE
-                                   : fault_say(&fault, client->options->state);
+    if (fault.result != QRES_OK) {
+        return fault_say(&fault, client->options->state);
+    }
+    client->values =
+        (struct qres_cell){(uint8_t *)text + size - packed_size, packed_size};
+    return EXIT_CODE_DONE;
 }
 
 static enum exit_code read_state(struct model_client *client, bool is_list,

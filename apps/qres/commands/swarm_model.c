@@ -26,17 +26,21 @@ static enum exit_code print_model(const struct model_client *client) {
         coefficients != NULL ? coefficients : json_member(model, "weights");
     const char *first = json_next(weights, NULL);
     const char *item = first;
+    /* Under an exact policy, JSON has no values. */
+    bool has_arrays =
+        weights == NULL && json_member(model, "applied_steps") != NULL;
 
     while (item != NULL && number_size(item) != 0) {
         item = json_next(weights, item);
     }
-    if (first == NULL || item != NULL || json_member(model, "digest") == NULL) {
+    if ((first == NULL && !has_arrays) || item != NULL ||
+        json_member(model, "digest") == NULL) {
         return model_client_unexpected(client, 200);
     }
-    if (coefficients != NULL && !client->options->json) {
+    if ((coefficients != NULL || has_arrays) && !client->options->json) {
         return say_usage("swarm", "this swarm's model is rebuilt from its "
                                   "initial weights; add --model INITIAL.npz -o "
-                                  "OUT.npz, or --json to see the coefficients");
+                                  "OUT.npz, or --json to see its fields");
     }
     for (item = first; item != NULL && !client->options->json;
          item = json_next(weights, item)) {

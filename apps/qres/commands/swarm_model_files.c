@@ -1,7 +1,7 @@
 /*
  * swarm_model_files.c: qres swarm average and model with .npz files.
  *
- * Program: qres. Spec: spec/projection.md.
+ * Program: qres. Spec: spec/exact_steps.md 2 and spec/projection.md.
  *
  * The command keeps no state. The user names the base of a change, because the
  * recorder's model may have advanced since training started.
@@ -25,6 +25,9 @@
 
 #define CATCH_UP_S 60.0 /* without --timeout */
 
+/* The current model, and those from which a change can still count. */
+#define PARENTS_MAX 8
+
 /* More exact coefficients than this may not fit into a JSON response. */
 #define JSON_EXACT_MAX 400000
 
@@ -39,10 +42,16 @@ struct exchange {
     char digest[2 * MODEL_DIGEST_SIZE + 1];
     ARRAY(int32_t) units; /* of the change, then of the global model */
     ARRAY(double)
-    change; /* in weights; with 64 bits, used instead of `units` */
+    change;          /* in weights; with 64 bits, used instead of `units` */
+    uint8_t *packed; /* under an exact policy, room for two models */
+    bool is_current; /* the recorder has caught up */
     struct output out;
     struct fault fault;
 };
+
+static bool has_arrays(const struct exchange *job) {
+    return qres_training_has_payloads(&job->training);
+}
 
 static bool is_exact(const struct exchange *job) {
     return job->training.change_bits == QRES_EXACT_BITS;
@@ -126,14 +135,16 @@ static bool parse_policy(struct qres_training *training, const char *policy) {
     long long weights = json_number(policy, "weights");
     long long count = json_number(policy, "coefficients");
     long long bits = json_number(policy, "fraction_bits");
+    bool is_fixed = json_is(json_member(policy, "projection"), "fixed");
 
-    if (!json_is(json_member(policy, "projection"), "fixed") || seed == NULL ||
-        *seed != '"' || initial == NULL || *initial != '"' ||
+    if (!(is_fixed || json_is(json_member(policy, "projection"), "arrays")) ||
+        seed == NULL || *seed != '"' || initial == NULL || *initial != '"' ||
         !(gain >= 1 && gain <= UINT32_MAX) || count < 1 || weights < count ||
         weights > UINT32_MAX || bits < 8 || bits > 30) {
         return false;
     }
-    training->projection = QRES_PROJECTION_FIXED;
+    training->projection =
+        is_fixed ? QRES_PROJECTION_FIXED : QRES_PROJECTION_ARRAYS;
     training->weights = (uint32_t)weights;
     training->coefficients =
         count > QRES_LENGTH_MAX ? QRES_COEFFICIENTS_ALL : (uint16_t)count;
@@ -146,23 +157,33 @@ static bool parse_policy(struct qres_training *training, const char *policy) {
                sizeof training->seed;
 }
 
+/* Matches the files again, now that the roles of their arrays are known. */
 static enum exit_code identify_initial(struct exchange *job) {
-    if (model_file_identify(&job->initial, &job->training)) {
-        (void)scalar_put_hex(job->training.initial, MODEL_DIGEST_SIZE,
-                             job->digest);
-        return EXIT_CODE_DONE;
+    size_t count =
+        has_arrays(job) ? 1 : qres_training_coefficients(&job->training);
+
+    if (model_file_identify(&job->initial, &job->training, &job->fault) !=
+        QRES_OK) {
+        return say_input_fault(job, job->options->model);
     }
-    if (job->training.weights != job->initial.weights) {
-        say("%s: has %lu weights, but the swarm's model has %lu; use the file "
-            "with which the swarm was created",
-            job->options->model, (unsigned long)job->initial.weights,
-            (unsigned long)job->training.weights);
-    } else {
-        say("%s: differs from the swarm's initial weights; use the file with "
-            "which the swarm was created",
-            job->options->model);
+    if (job->options->base != NULL &&
+        model_file_match(&job->base, &job->initial, &job->fault) != QRES_OK) {
+        return say_input_fault(job, job->options->base);
     }
-    return EXIT_CODE_DATA;
+    if (job->trained_path != NULL &&
+        model_file_match(&job->trained, &job->initial, &job->fault) !=
+            QRES_OK) {
+        return say_input_fault(job, job->trained_path);
+    }
+    (void)scalar_put_hex(job->training.initial, MODEL_DIGEST_SIZE, job->digest);
+    job->packed =
+        malloc(has_arrays(job) ? 2 * model_file_packed_size(&job->initial) : 1);
+    if (job->packed == NULL || ARRAY_RESIZE(&job->units, count) != QRES_OK ||
+        ARRAY_RESIZE(&job->change, count) != QRES_OK) {
+        say("swarm: out of memory");
+        return EXIT_CODE_INTERNAL;
+    }
+    return EXIT_CODE_DONE;
 }
 
 static enum exit_code refuse_model_option(void) {
@@ -183,11 +204,13 @@ static enum exit_code read_policy(struct exchange *job) {
     if (!parse_policy(&job->training, policy)) {
         return model_client_unexpected(job->client, 200);
     }
-    job->client->is_exact = is_exact(job);
+    job->is_current = json_is(json_member(policy, "current"), "true");
+    job->client->is_exact = is_exact(job) || has_arrays(job);
     job->client->call.takes_model =
-        is_exact(job) &&
-        (!job->options->json ||
-         qres_training_coefficients(&job->training) > JSON_EXACT_MAX);
+        has_arrays(job) ||
+        (is_exact(job) &&
+         (!job->options->json ||
+          qres_training_coefficients(&job->training) > JSON_EXACT_MAX));
     return identify_initial(job);
 }
 
@@ -202,35 +225,37 @@ static enum exit_code load_model(struct exchange *job) {
                : identify_initial(job);
 }
 
-/* Only a recorder that has caught up knows that training has not started. */
-static enum exit_code fetch_model(struct exchange *job) {
+static enum exit_code wait_until_current(struct exchange *job) {
     struct model_client *client = job->client;
     const double deadline_s =
         monotonic_s() +
         (isinf(client->timeout_s) ? CATCH_UP_S : client->timeout_s);
-    enum exit_code code;
-    bool is_current;
+    enum exit_code code = EXIT_CODE_DONE;
 
-    for (;; model_client_pause()) {
-        code = read_policy(job);
-        if (code != EXIT_CODE_DONE) {
-            return code;
-        }
-        if (model_client_wants_past(client)) {
-            return model_client_get_chosen(client);
-        }
-        is_current =
+    while (code == EXIT_CODE_DONE && !job->is_current &&
+           monotonic_s() < deadline_s) {
+        model_client_pause();
+        code = model_client_get(client, "/policy");
+        job->is_current =
+            code == EXIT_CODE_DONE &&
             json_is(json_member(client->response.body, "current"), "true");
-        if (is_current || monotonic_s() >= deadline_s) {
-            break;
-        }
     }
-    if (!is_current) {
+    if (code == EXIT_CODE_DONE && !job->is_current) {
         say("warning: the recorder has not caught up with its peers, which may "
             "have a newer model; check `qres node status`");
     }
-    client->accepts_no_model = is_current;
-    return model_client_get(client, "");
+    return code;
+}
+
+/* Only a recorder that has caught up knows that training has not started. */
+static enum exit_code fetch_model(struct exchange *job) {
+    enum exit_code code = read_policy(job);
+
+    if (code == EXIT_CODE_DONE && !model_client_wants_past(job->client)) {
+        code = wait_until_current(job);
+        job->client->accepts_no_model = job->is_current;
+    }
+    return code == EXIT_CODE_DONE ? model_client_get_chosen(job->client) : code;
 }
 
 static bool load_binary_coefficients(struct exchange *job) {
@@ -251,9 +276,6 @@ static bool parse_coefficients(struct exchange *job) {
     const char *item = json_next(list, NULL);
     size_t found = 0;
 
-    if (json_member(model, "digest") == NULL) {
-        return false;
-    }
     if (job->client->response.is_model) {
         return load_binary_coefficients(job);
     }
@@ -273,92 +295,174 @@ static bool parse_coefficients(struct exchange *job) {
     return item == NULL && found == job->units.count;
 }
 
-/* Sizes job->units and job->change for the policy, and zeroes them. */
-static enum exit_code prepare_values(struct exchange *job) {
-    size_t count = qres_training_coefficients(&job->training);
+/* Sets the shared arrays of `model` to those in the response, or the initial. */
+static enum exit_code rebuild_model(struct exchange *job,
+                                    struct model_file *model, bool has_model) {
+    const struct http_response *response = &job->client->response;
+    struct qres_cell values = job->client->values;
+    int result;
 
-    QRES_ASSERT(count != 0);
-    if (ARRAY_RESIZE(&job->units, count) != QRES_OK ||
-        ARRAY_RESIZE(&job->change, count) != QRES_OK) {
-        say("swarm: out of memory");
-        return EXIT_CODE_INTERNAL;
+    memset(job->units.items, 0, job->units.count * sizeof *job->units.items);
+    memset(job->change.items, 0, job->change.count * sizeof *job->change.items);
+    if (has_model &&
+        (json_member(response->body, "digest") == NULL ||
+         !(has_arrays(job) ? response->is_model : parse_coefficients(job)))) {
+        return model_client_unexpected(job->client, 200);
     }
-    memset(job->units.items, 0, count * sizeof *job->units.items);
-    memset(job->change.items, 0, count * sizeof *job->change.items);
-    return EXIT_CODE_DONE;
+    if (has_arrays(job) && (!has_model || values.size == 0)) {
+        model_file_pack(&job->initial, &job->initial, job->packed);
+        values = (struct qres_cell){job->packed,
+                                    model_file_packed_size(&job->initial)};
+    }
+    result = has_arrays(job)
+                 ? model_file_unpack(model, &job->initial, values.text,
+                                     values.size, &job->fault)
+                 : model_file_rebuild(model, &job->initial, &job->training,
+                                      coefficients_of(job), &job->fault);
+    return result == QRES_OK ? EXIT_CODE_DONE
+                             : fault_say(&job->fault, job->options->output);
 }
 
-/* Sets the shared arrays of `model` to the global model in the response. */
-static enum exit_code rebuild_model(struct exchange *job,
-                                    struct model_file *model) {
-    const struct http_response *response = &job->client->response;
-    enum exit_code code = prepare_values(job);
+/* The search for the model that --base contains. It overwrites job->base. */
+struct parent_search {
+    uint8_t base[MODEL_DIGEST_SIZE];
+    bool is_found;
+    bool has_values; /* the recorder has sent those of the model */
+};
 
+/* Tries the model that `query` selects, or with NULL the initial one. */
+static enum exit_code try_parent(struct exchange *job, const char *query,
+                                 struct parent_search *search) {
+    struct model_client *client = job->client;
+    enum exit_code code =
+        query != NULL ? model_client_get(client, query) : EXIT_CODE_DONE;
+    bool has_model = query != NULL && client->response.status == 200;
+    uint8_t digest[MODEL_DIGEST_SIZE];
+
+    if (code == EXIT_CODE_DONE) {
+        code = rebuild_model(job, &job->base, has_model);
+    }
     if (code != EXIT_CODE_DONE) {
         return code;
     }
-    if (response->status == 200 && !parse_coefficients(job)) {
-        return model_client_unexpected(job->client, 200);
+    if (fault_code(&job->fault, model_file_digest(&job->base, digest)) !=
+        QRES_OK) {
+        return say_input_fault(job, job->options->base);
     }
-    return model_file_rebuild(model, &job->initial, &job->training,
-                              coefficients_of(job), &job->fault) == QRES_OK
-               ? EXIT_CODE_DONE
-               : fault_say(&job->fault, job->options->output);
+    /* Rebuilding the initial weights can drop the sign of a negative zero. */
+    search->is_found =
+        memcmp(search->base, digest, sizeof digest) == 0 ||
+        (!has_model &&
+         memcmp(search->base, job->training.initial, sizeof digest) == 0);
+    search->has_values = has_model && client->values.size != 0;
+    memset(digest, 0, sizeof digest);
+    if (has_model) {
+        (void)scalar_read_hex(json_member(client->response.body, "digest") + 1,
+                              digest, sizeof digest);
+    }
+    (void)scalar_put_hex(digest, sizeof digest, client->parent);
+    return EXIT_CODE_DONE;
+}
+
+/* Tries the newest model first, because equal weights can recur. */
+static enum exit_code search_parents(struct exchange *job,
+                                     struct parent_search *search) {
+    char queries[PARENTS_MAX][sizeof "?digest=" + 2 * MODEL_DIGEST_SIZE];
+    enum exit_code code = try_parent(job, "", search);
+    const char *models;
+    size_t count = 0;
+
+    if (code != EXIT_CODE_DONE || search->is_found ||
+        job->client->response.status != 200) {
+        return code;
+    }
+    (void)snprintf(queries[0], sizeof queries[0], "/history?limit=%d",
+                   PARENTS_MAX);
+    code = model_client_get(job->client, queries[0]);
+    models = code == EXIT_CODE_DONE
+                 ? json_member(job->client->response.body, "models")
+                 : NULL;
+    for (const char *model = json_next(models, NULL);
+         model != NULL && count < PARENTS_MAX;
+         model = json_next(models, model)) {
+        const char *digest = json_member(model, "digest");
+
+        if (digest != NULL && strncmp(digest + 1, job->client->parent,
+                                      2 * MODEL_DIGEST_SIZE) != 0) {
+            (void)snprintf(queries[count++], sizeof queries[0], "?digest=%.*s",
+                           (int)strspn(digest + 1, "0123456789abcdef"),
+                           digest + 1);
+        }
+    }
+    while (code == EXIT_CODE_DONE && !search->is_found && count != 0) {
+        code = try_parent(job, queries[--count], search);
+    }
+    return code == EXIT_CODE_DONE && !search->is_found
+               ? try_parent(job, NULL, search)
+               : code;
 }
 
 /*
- * Names the recorder's model as the parent if --base contains it. Any other
- * base is named by its own digest. The recorder refuses that, unless the
- * command is repeating a submission to collect its result. Overwrites `base`.
+ * Names the model in --base as the parent, so that the recorder can tell a
+ * repeated or outdated submission from a new one.
  */
-static enum exit_code identify_parent(struct exchange *job) {
-    struct model_client *client = job->client;
-    uint8_t parent[MODEL_DIGEST_SIZE];
-    uint8_t newest[MODEL_DIGEST_SIZE];
+static enum exit_code identify_parent(struct exchange *job,
+                                      struct parent_search *search) {
     enum exit_code code;
 
-    model_file_digest(&job->base, parent);
-    client->accepts_no_model = true;
-    code = model_client_get(client, "");
-    if (code == EXIT_CODE_DONE) {
-        code = rebuild_model(job, &job->base);
+    if (fault_code(&job->fault, model_file_digest(&job->base, search->base)) !=
+        QRES_OK) {
+        return say_input_fault(job, job->options->base);
     }
-    model_file_digest(&job->base, newest);
-    /* Rebuilding the initial weights drops the sign of a negative zero. */
-    if (client->response.status != 200 &&
-        memcmp(parent, newest, sizeof parent) != 0) {
-        model_file_digest(&job->initial, newest);
-    }
-    if (code == EXIT_CODE_DONE && memcmp(parent, newest, sizeof parent) == 0) {
-        const char *digest = json_member(client->response.body, "digest");
-
-        memset(parent, 0, sizeof parent);
-        if (digest != NULL) {
-            (void)scalar_read_hex(digest + 1, parent, sizeof parent);
+    job->client->accepts_no_model = true;
+    code = search_parents(job, search);
+    if (code == EXIT_CODE_DONE && !search->is_found && !job->is_current) {
+        code = wait_until_current(job);
+        if (code == EXIT_CODE_DONE) {
+            code = search_parents(job, search);
         }
     }
-    (void)scalar_put_hex(parent, sizeof parent, client->parent);
+    job->client->accepts_no_model = false;
+    if (code == EXIT_CODE_DONE && !search->is_found) {
+        say("%s: --base must contain a recent global model, unmodified; fetch "
+            "it with `qres swarm model --model %s -o %s --force`, and train "
+            "again",
+            job->options->base, job->options->model, job->options->base);
+        return EXIT_CODE_DATA;
+    }
     return code;
 }
 
-/* Matches the files again, now that the roles of their arrays are known. */
-static enum exit_code project_change(struct exchange *job) {
+/* The initial model follows if the recorder may lack it. */
+static enum exit_code submit_model(struct exchange *job, bool has_values) {
+    const size_t size = model_file_packed_size(&job->initial);
+
+    model_file_pack(&job->trained, &job->initial, job->packed);
+    if (!has_values) {
+        model_file_pack(&job->initial, &job->initial, job->packed + size);
+    }
+    job->client->models =
+        (struct qres_cell){job->packed, has_values ? size : 2 * size};
+    return model_client_submit(job->client, NULL, 0, job->digest);
+}
+
+static enum exit_code submit_projection(struct exchange *job) {
     const struct model_change change = {&job->initial, &job->base,
                                         &job->trained};
 
-    if (model_file_match(&job->base, &job->initial, &job->fault) != QRES_OK) {
-        return say_input_fault(job, job->options->base);
-    }
-    if (model_file_match(&job->trained, &job->initial, &job->fault) !=
-            QRES_OK ||
-        model_file_project(&change, &job->training, coefficients_of(job),
+    if (model_file_project(&change, &job->training, coefficients_of(job),
                            &job->fault) != QRES_OK) {
         return say_input_fault(job, job->trained_path);
     }
     if (qres_training_coefficients(&job->training) < job->training.weights) {
         warn_of_drift(&change);
     }
-    return EXIT_CODE_DONE;
+    for (size_t k = 0; !is_exact(job) && k < job->change.count; k++) {
+        job->change.items[k] =
+            ldexp(job->units.items[k], -job->training.fraction_bits);
+    }
+    return model_client_submit(job->client, job->change.items,
+                               job->change.count, job->digest);
 }
 
 /* Whether a command has replaced --base since the weights were trained. */
@@ -376,49 +480,24 @@ static bool is_base_newer(const struct exchange *job) {
 }
 
 static enum exit_code submit_change(struct exchange *job) {
-    const struct qres_training *training = &job->training;
+    struct parent_search search = {0};
     enum exit_code code = read_policy(job);
 
     if (code == EXIT_CODE_DONE && is_base_newer(job)) {
-        if (qres_training_has_groups(training)) {
-            return say_usage("swarm",
-                             "%s is older than --base, so it may have been "
-                             "submitted, and masking it twice could reveal it; "
-                             "train again from %s",
-                             job->trained_path, job->options->base);
-        }
-        say("warning: %s is older than --base; if it was submitted before, it "
-            "counts again and undoes part of the last step",
-            job->trained_path);
+        return say_usage(
+            "swarm",
+            "%s is older than --base, so it may have been "
+            "submitted, and would count twice; train again from %s",
+            job->trained_path, job->options->base);
     }
     if (code == EXIT_CODE_DONE) {
-        code = prepare_values(job);
-    }
-    if (code == EXIT_CODE_DONE) {
-        code = project_change(job);
+        code = identify_parent(job, &search);
     }
     if (code != EXIT_CODE_DONE) {
         return code;
     }
-    for (size_t k = 0; !is_exact(job) && k < job->change.count; k++) {
-        job->change.items[k] =
-            ldexp(job->units.items[k], -training->fraction_bits);
-    }
-    if (qres_training_has_groups(training) ||
-        json_is(json_member(job->client->response.body, "transition_proofs"),
-                "true")) {
-        const struct exchange kept = *job; /* the lookup overwrites `change` */
-
-        memset(&job->change, 0, sizeof job->change);
-        code = identify_parent(job);
-        ARRAY_FREE(&job->change);
-        job->change = kept.change;
-    }
-    if (code != EXIT_CODE_DONE) {
-        return code;
-    }
-    code = model_client_submit(job->client, job->change.items,
-                               job->change.count, job->digest);
+    code = has_arrays(job) ? submit_model(job, search.has_values)
+                           : submit_projection(job);
     if (job->client->response.status == 409 &&
         json_is(json_member(job->client->response.body, "code"), "parent")) {
         say("--base must contain the current model, unmodified; fetch it with "
@@ -432,10 +511,6 @@ static enum exit_code submit_abstention(struct exchange *job) {
 
     if (code != EXIT_CODE_DONE) {
         return code;
-    }
-    if (job->options->base != NULL &&
-        model_file_match(&job->base, &job->initial, &job->fault) != QRES_OK) {
-        return say_input_fault(job, job->options->base);
     }
     if (qres_training_has_groups(&job->training)) {
         say("warning: this member abstains, so the step also leaves out the "
@@ -451,7 +526,7 @@ static enum exit_code write_model(struct exchange *job) {
     struct model_file *model = job->trained_path != NULL    ? &job->trained
                                : job->options->base != NULL ? &job->base
                                                             : &job->initial;
-    enum exit_code code = rebuild_model(job, model);
+    enum exit_code code = rebuild_model(job, model, has_model);
 
     if (code != EXIT_CODE_DONE) {
         return code;
@@ -460,7 +535,9 @@ static enum exit_code write_model(struct exchange *job) {
         output_commit(&job->out, &job->fault) != QRES_OK) {
         return fault_say(&job->fault, job->options->output);
     }
-    warn_of_trained_variance(&job->initial);
+    if (!job->client->is_exact) {
+        warn_of_trained_variance(&job->initial);
+    }
     if (has_model && model == &job->initial) {
         warn_of_untrained_export(&job->initial);
     }
@@ -494,6 +571,7 @@ enum exit_code exchange_model_files(struct model_client *client,
         code = write_model(&job);
     }
     output_close(&job.out);
+    free(job.packed);
     ARRAY_FREE(&job.units);
     ARRAY_FREE(&job.change);
     model_file_free(&job.initial);

@@ -14,6 +14,7 @@
 #include "base_cli.h"
 #include "base_collections.h"
 #include "mask_storage.h"
+#include "model_file.h"
 #include "swarm_plan.h"
 
 enum { REPORTED_STEPS = 30, ADVISED_ROUND_S = 300 };
@@ -207,7 +208,7 @@ static void report_committee_traffic(const struct swarm_founding *founding,
                                      const struct qres_swarm_policy *policy,
                                      const struct options *options) {
     struct step_traffic traffic = traffic_per_step(
-        policy, &founding->training, &founding->masks, founding->nodes);
+        policy, &founding->training, &founding->masks, 0, founding->nodes);
     char mean[QUANTITY_SIZE];
     char most[QUANTITY_SIZE];
     char span[QUANTITY_SIZE];
@@ -278,19 +279,40 @@ static struct traffic_masks read_masks(const struct issuer *issuer) {
     return masks;
 }
 
+/* Without the initial weights, assumes the widest type. */
+static size_t read_packed_size(const struct issuer *issuer) {
+    const struct qres_training *training = &issuer->join.training;
+    size_t size = sizeof(double) * training->weights;
+    struct model_file model = {0};
+    struct fault fault = {0};
+    char path[ISSUER_PATH_SIZE];
+
+    (void)snprintf(path, sizeof path, "%s/" SWARM_MODEL_NAME, issuer->folder);
+    if (qres_training_has_payloads(training) &&
+        model_file_read(&model, path, &fault) == QRES_OK &&
+        model_file_identify(&model, training, &fault) == QRES_OK) {
+        size = model_file_packed_size(&model);
+    }
+    model_file_free(&model);
+    return size;
+}
+
 void warn_of_seat_traffic(const struct issuer *issuer, uint32_t members,
                           uint32_t added) {
     const struct qres_swarm_policy *policy = &issuer->policy;
     const struct qres_training *training = &issuer->join.training;
     const struct traffic_masks masks = read_masks(issuer);
+    const size_t packed_size = read_packed_size(issuer);
     /* A chained policy does not record the number of founders. */
     bool is_relative =
         qres_policy_is_chained(policy) && members - added > policy->fleet;
     double planned =
-        traffic_per_step(policy, training, &masks,
+        traffic_per_step(policy, training, &masks, packed_size,
                          is_relative ? members - added : policy->fleet)
             .rotation;
-    double grown = traffic_per_step(policy, training, &masks, members).rotation;
+    double grown =
+        traffic_per_step(policy, training, &masks, packed_size, members)
+            .rotation;
     double reserve = qres_policy_is_chained(policy) ? PLAN_TRAFFIC_RESERVE : 1;
     bool is_early = qres_policy_has_early_steps(policy);
     double daily = reserve * grown * steps_per_day(policy);

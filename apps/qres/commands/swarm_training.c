@@ -133,20 +133,40 @@ static enum exit_code check_counts(const struct options *options,
     return EXIT_CODE_DONE;
 }
 
-void describe_model(struct qres_training *training,
-                    const struct model_file *model) {
-    model_file_digest(model, training->initial);
+enum exit_code describe_model(struct swarm_founding *founding,
+                              const struct model_file *model,
+                              const char *source) {
+    struct qres_training *training = &founding->training;
+
+    if (model->weights == 0) {
+        say("%s: found 0 %sweights to train; save the model's own weights, "
+            "without marking all of them as local or frozen",
+            source, model->mode == MODEL_EXACT ? "" : "floating-point ");
+        return EXIT_CODE_DATA;
+    }
+    if (model_file_digest(model, training->initial) != QRES_OK) {
+        say("swarm: out of memory");
+        return EXIT_CODE_INTERNAL;
+    }
     training->weights = model->weights;
-    training->projection = QRES_PROJECTION_FIXED;
-    node_keys_random(training->seed, sizeof training->seed);
+    if (model->mode == MODEL_EXACT) {
+        training->projection = QRES_PROJECTION_ARRAYS;
+        founding->packed_size = model_file_packed_size(model);
+    } else {
+        training->projection = QRES_PROJECTION_FIXED;
+        node_keys_random(training->seed, sizeof training->seed);
+    }
+    return EXIT_CODE_DONE;
 }
 
-static enum exit_code read_model(struct qres_training *training,
+static enum exit_code read_model(struct swarm_founding *founding,
                                  const struct options *options) {
+    struct qres_training *training = &founding->training;
     uint32_t count = options->coefficients != 0 ? options->coefficients
                                                 : DEFAULT_COEFFICIENTS;
     struct fault fault = {0};
     struct model_file model;
+    enum exit_code code;
 
     if (options->model == NULL) {
         training->projection = QRES_PROJECTION_NONE;
@@ -157,12 +177,12 @@ static enum exit_code read_model(struct qres_training *training,
     if (model_file_read(&model, options->model, &fault) != QRES_OK) {
         return fault_say(&fault, options->model);
     }
-    describe_model(training, &model);
+    code = describe_model(founding, &model, options->model);
     warn_of_trained_variance(&model);
     model_file_free(&model);
     training->coefficients =
         (uint16_t)(count < training->weights ? count : training->weights);
-    return EXIT_CODE_DONE;
+    return code;
 }
 
 /* A large norm limit, given in Q16.16, requires coarser units. */
@@ -242,7 +262,7 @@ enum exit_code read_training(struct swarm_founding *founding,
         check_counts(options, founding->nodes) != EXIT_CODE_DONE) {
         return EXIT_CODE_USAGE;
     }
-    code = read_model(training, options);
+    code = read_model(founding, options);
     if (code != EXIT_CODE_DONE) {
         return code;
     }
@@ -268,11 +288,10 @@ void report_training(const struct swarm_founding *founding) {
                (double)training->gain / Q8_ONE);
     }
     if (training->coefficients < training->weights) {
-        printf(
-            "few coefficients cost accuracy%s\n",
-            training->is_masked
-                ? ""
-                : "; `qres swarm create` uses as many as the traffic allows");
+        printf("few coefficients cost accuracy%s\n",
+               training->is_masked
+                   ? ""
+                   : "; `qres swarm create` averages every weight");
     }
     printf("changes: %u bits per value, norm at most %.6g, momentum %.2g\n",
            (unsigned)training->change_bits,

@@ -22,9 +22,13 @@ enum exit_code read_training(struct swarm_founding *founding,
 
 struct model_file;
 
-/* Sets the model's digest and size, and draws a projection for it. */
-void describe_model(struct qres_training *training,
-                    const struct model_file *model);
+/*
+ * Sets the digest and the size of the model from `source`, and draws a
+ * projection unless it is exact. Reports a model without weights.
+ */
+enum exit_code describe_model(struct swarm_founding *founding,
+                              const struct model_file *model,
+                              const char *source);
 
 /* Prints the model, the encoding of changes and the committee. */
 void report_training(const struct swarm_founding *founding);

@@ -137,6 +137,7 @@ static int send_request(int fd, const struct http_call *call,
     char host[NET_TEXT_SIZE];
     char *text = NULL;
     size_t size = 0;
+    size_t length = 0;
     FILE *out = open_memstream(&text, &size);
 
     if (out == NULL) {
@@ -152,13 +153,10 @@ static int send_request(int fd, const struct http_call *call,
         (void)fputs("Accept: " HTTP_MODEL "\r\n", out);
     }
     if (call->body != NULL) {
-        size_t length =
-            call->model_size != 0 ? call->model_size : strlen(call->body);
-
+        length = call->model_size != 0 ? call->model_size : strlen(call->body);
         (void)fprintf(out, "Content-Type: %s\r\nContent-Length: %zu\r\n\r\n",
                       call->model_size != 0 ? HTTP_MODEL : "application/json",
                       length);
-        (void)fwrite(call->body, 1, length, out);
     } else {
         (void)fputs("\r\n", out);
     }
@@ -166,7 +164,9 @@ static int send_request(int fd, const struct http_call *call,
         free(text);
         return QRES_E_MEMORY;
     }
-    (void)send_text(fd, text, size, deadline_s);
+    if (send_text(fd, text, size, deadline_s)) {
+        (void)send_text(fd, call->body, length, deadline_s);
+    }
     free(text);
     return QRES_OK;
 }
@@ -187,6 +187,7 @@ static const char *find_header_value(const char *text, const char *end,
 
 int http_response_parse(struct http_response *response, bool is_closed) {
     size_t size = response->bytes.size;
+    size_t limit;
     const char *length;
     char *text;
     char *body;
@@ -197,13 +198,12 @@ int http_response_parse(struct http_response *response, bool is_closed) {
     }
     response->bytes.size = size;
     text = (char *)response->bytes.data;
-    if (size > HTTP_RESPONSE_MAX ||
-        strncmp(text, "HTTP/1.", size < 7 ? size : 7) != 0) {
+    if (strncmp(text, "HTTP/1.", size < 7 ? size : 7) != 0) {
         return QRES_E_DATA;
     }
     body = strstr(text, "\r\n\r\n");
     if (body == NULL) {
-        return QRES_E_END;
+        return size > HTTP_RESPONSE_MAX ? QRES_E_DATA : QRES_E_END;
     }
     if (body - text < 12 || text[8] != ' ' ||
         strspn(text + 9, "0123456789") != 3) {
@@ -212,12 +212,16 @@ int http_response_parse(struct http_response *response, bool is_closed) {
     length = find_header_value(text, body, "\r\nContent-Length:");
     response->is_model =
         find_header_value(text, body, "\r\nContent-Type: " HTTP_MODEL) != NULL;
+    limit = response->is_model ? HTTP_MODEL_RESPONSE_MAX : HTTP_RESPONSE_MAX;
+    if (size > limit) {
+        return QRES_E_DATA;
+    }
     body += 4;
     body_size = size - (size_t)(body - text);
     if (length != NULL) {
         unsigned long expected = strtoul(length, NULL, 10);
 
-        if (*length < '0' || *length > '9' || expected > HTTP_RESPONSE_MAX) {
+        if (*length < '0' || *length > '9' || expected > limit) {
             return QRES_E_DATA;
         }
         if (body_size < expected) {

@@ -35,7 +35,8 @@ void tls_session_free(struct tls_session *session);
 
 /* ==== HTTP client (http_client.c) ========================================= */
 
-#define HTTP_RESPONSE_MAX (16u << 20) /* bytes, with the headers */
+#define HTTP_RESPONSE_MAX       (16u << 20)  /* bytes, with the headers */
+#define HTTP_MODEL_RESPONSE_MAX (513u << 20) /* of the type HTTP_MODEL */
 
 /*
  * Sets `status` and `body` from `bytes`. `is_closed` tells that no more bytes

@@ -73,7 +73,7 @@ static int fit_committee(struct swarm_founding *founding, uint64_t daily_bytes,
         return QRES_E_RANGE;
     }
     step_bytes = traffic_per_step(&policy, &founding->training,
-                                  &founding->masks, founding->nodes)
+                                  &founding->masks, 0, founding->nodes)
                      .rotation;
     *smallest = (uint64_t)ceil(step_bytes * DAY_S / SWARM_STEP_MAX_S);
     if (daily_bytes < *smallest) {

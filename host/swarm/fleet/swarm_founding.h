@@ -78,6 +78,7 @@ enum {
     SWARM_STEP_MAX_S = 365 * 86400,
     SWARM_HOUR_S = 3600, /* neighbours speak each hour, or after some */
     SWARM_KINDS = 16,
+    SWARM_GROUP_SIZE = 5, /* by default, unless the swarm is smaller */
     SWARM_GROUP_MAX = (GROUP_SIZE_MAX + 1) / 2 /* leaves room for a remainder */
 };
 
@@ -121,7 +122,8 @@ struct swarm_founding {
     struct qres_training training;
     struct join_privacy privacy;
     struct traffic_masks masks; /* of its roster or its groups */
-    uint32_t groups; /* their number, with QRES_MASKED_BITS; otherwise 0 */
+    size_t packed_size; /* of a model under an exact policy; otherwise 0 */
+    uint32_t groups;    /* their number, with QRES_MASKED_BITS; otherwise 0 */
     /*
      * With seats, the policy is chained, only that many of the nodes aggregate,
      * and step_us replaces period_s.

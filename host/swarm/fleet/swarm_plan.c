@@ -13,26 +13,25 @@
 
 enum {
     PLAN_FAULTS_MAX = 3,
-    PLAN_EXACT_WEIGHTS_MAX = 2048,
-    PLAN_FRUGAL_EXACT_WEIGHTS_MAX = 64,
-    PLAN_FRUGAL_METRICS = 2, /* beside a change of less than the next size */
+    PLAN_MODELS_IN_MEMORY = 8, /* under an exact policy */
+    PLAN_FRUGAL_METRICS = 2,   /* beside a change of less than the next size */
     PLAN_SMALL_CHANGE_SIZE = 4096,
     PLAN_COEFFICIENTS_MIN = 512, /* also the most for a microcontroller */
     PLAN_DEVICE_STEP_S = 30      /* bench/results/firmware-footprint.md */
 };
 
 #define PLAN_SECOND_US UINT64_C(1000000)
+/* At which one machine compresses, transfers and averages exact models. */
+#define PLAN_BYTES_PER_S 20e6
 
 /* Uses at most `limit` coefficients, which may be QRES_COEFFICIENTS_ALL. */
-static void plan_learning(struct qres_training *training, uint32_t limit,
-                          bool is_frugal) {
+static void plan_learning(struct qres_training *training, uint32_t limit) {
     bool is_small =
         training->weights <= limit && training->weights <= QRES_LENGTH_MAX;
     double ratio;
 
     training->coefficients = (uint16_t)(is_small ? training->weights : limit);
     ratio = (double)training->weights / qres_training_coefficients(training);
-    training->change_bits = is_small && !is_frugal ? 8 : 4;
     /* The unbiased gain, `ratio`, amplifies the noise of Adam and momentum. */
     training->gain = (uint32_t)lround(256 * pow(ratio, 0.75));
     training->momentum = ratio > 1 ? 128 : 0;
@@ -43,7 +42,7 @@ struct step_traffic swarm_plan_traffic(const struct swarm_founding *founding) {
 
     (void)!swarm_founding_policy(founding, &policy); /* fails only for gossip */
     return traffic_per_step(&policy, &founding->training, &founding->masks,
-                            founding->nodes);
+                            founding->packed_size, founding->nodes);
 }
 
 size_t swarm_plan_memory(const struct swarm_founding *founding) {
@@ -52,6 +51,9 @@ size_t swarm_plan_memory(const struct swarm_founding *founding) {
                                                QRES_ROLE_AGGREGATOR,
                                            .capacity = founding->nodes};
 
+    if (qres_training_has_payloads(&founding->training)) {
+        return PLAN_MODELS_IN_MEMORY * founding->packed_size;
+    }
     (void)!swarm_founding_policy(founding, &config.policy);
     return qres_committee_size(&config);
 }
@@ -67,9 +69,17 @@ double swarm_plan_daily_bytes(const struct swarm_founding *founding) {
 uint64_t swarm_plan_step_us(const struct swarm_founding *founding,
                             const struct swarm_facts *facts) {
     const struct qres_training *training = &founding->training;
+    double packed = (double)founding->packed_size;
+    bool has_groups = qres_training_has_groups(training);
     /* Above 16 bits, transfers take longer than the arithmetic. */
-    double update_s = 0.01 + 1e-6 * qres_training_coefficients(training) *
-                                 fmax(1, training->change_bits / 16.0);
+    double coefficients_s = 1e-6 * qres_training_coefficients(training) *
+                            fmax(1, training->change_bits / 16.0);
+    double update_s = 0.01 + (packed == 0 ? coefficients_s : 0);
+    /* Payloads can outlast a step, and a long step would delay the start. */
+    double payloads_s = facts->members * packed / PLAN_BYTES_PER_S *
+                        (training->faults != 0 ? 10
+                         : has_groups          ? 3
+                                               : 1);
     /* On one machine, all aggregators of a step share the processors. */
     double sharing = facts->is_one_machine ? 1 + 1.5 * training->faults : 1;
     double step_s = 0.15 + sharing * facts->members * update_s;
@@ -77,15 +87,19 @@ uint64_t swarm_plan_step_us(const struct swarm_founding *founding,
     if (!facts->is_one_machine) { /* a transfer gets a quarter of the step */
         double bytes = swarm_plan_traffic(founding).busiest;
 
-        if (qres_training_has_groups(training)) { /* a leader receives more */
-            bytes *= (double)QRES_MASKED_BITS / QRES_PRECISE_BITS;
+        if (has_groups) { /* a leader receives more */
+            bytes *= fmax(1, 8.0 * training->weights / packed);
         }
-        step_s = ceil(step_s + 4 * 8 * bytes / PLAN_LINK_BITS_PER_S);
-    } else if (training->faults == 0) {
+        return PLAN_SECOND_US *
+               (uint64_t)ceil(step_s + payloads_s +
+                              4 * 8 * bytes / PLAN_LINK_BITS_PER_S);
+    }
+    if (training->faults == 0) {
         /* No voter has to recompute the result. */
         step_s = fmax(step_s / 2, 0.2);
     }
-    return (uint64_t)ceil(10 * step_s) * (PLAN_SECOND_US / 10);
+    return (uint64_t)(ceil(10 * step_s) + round(10 * payloads_s)) *
+           (PLAN_SECOND_US / 10);
 }
 
 static bool plan_fits(const struct swarm_founding *founding,
@@ -139,7 +153,10 @@ static bool plan_bits(struct swarm_founding *founding,
                       const struct swarm_facts *facts, uint32_t bits,
                       uint32_t longest_s) {
     struct qres_training *training = &founding->training;
-    size_t size = QRES_CHANGE_SIZE(qres_training_coefficients(training), bits);
+    size_t size =
+        qres_training_has_payloads(training)
+            ? founding->packed_size
+            : QRES_CHANGE_SIZE(qres_training_coefficients(training), bits);
 
     training->change_bits = (uint8_t)bits;
     if (bits == QRES_EXACT_BITS) {
@@ -158,32 +175,28 @@ static bool plan_bits(struct swarm_founding *founding,
 }
 
 /* A budget first lengthens steps to an hour, and only then costs accuracy. */
-static bool plan_default(struct swarm_founding *founding,
+static bool plan_rounded(struct swarm_founding *founding,
                          const struct swarm_facts *facts) {
-    struct qres_training *training = &founding->training;
-    bool is_frugal = facts->has_microcontrollers || facts->daily_bytes != 0;
-    /* With unscaled features, a block's smallest weight can matter most. */
-    bool prefers_exact =
-        is_extended(founding, facts) && facts->group_size == 0 &&
-        training->weights <= (is_frugal ? PLAN_FRUGAL_EXACT_WEIGHTS_MAX
-                                        : PLAN_EXACT_WEIGHTS_MAX);
+    /* For class sums, 8 bits are far finer than the noise. */
+    uint32_t bits = founding->privacy.blocks != 0 ? 8 : 4;
     uint32_t limit = facts->has_microcontrollers ? PLAN_COEFFICIENTS_MIN
                                                  : QRES_COEFFICIENTS_ALL;
+    uint32_t least = PLAN_COEFFICIENTS_MIN;
 
-    plan_learning(training, limit, is_frugal);
-    if (prefers_exact &&
-        plan_bits(founding, facts, QRES_EXACT_BITS, SWARM_HOUR_S)) {
-        return true;
+    if (facts->coefficients != 0) {
+        least = limit = facts->coefficients > QRES_LENGTH_MAX
+                            ? QRES_COEFFICIENTS_ALL
+                            : facts->coefficients;
+    } else if (facts->bits == 0 && is_extended(founding, facts)) {
+        plan_learning(&founding->training, limit);
+        if (plan_bits(founding, facts, QRES_EXACT_BITS, SWARM_HOUR_S)) {
+            return true;
+        }
     }
-    while (limit >= PLAN_COEFFICIENTS_MIN) {
-        plan_learning(training, limit, is_frugal);
-        /* For class sums, 8 bits are far finer than the noise. */
-        if (plan_bits(founding, facts,
-                      facts->group_size != 0          ? QRES_MASKED_BITS
-                      : founding->privacy.blocks != 0 ? 8
-                                                      : training->change_bits,
-                      limit == PLAN_COEFFICIENTS_MIN ? SWARM_STEP_MAX_S
-                                                     : SWARM_HOUR_S)) {
+    while (limit >= least) {
+        plan_learning(&founding->training, limit);
+        if (plan_bits(founding, facts, bits,
+                      limit == least ? SWARM_STEP_MAX_S : SWARM_HOUR_S)) {
             return true;
         }
         limit = limit == QRES_COEFFICIENTS_ALL ? QRES_LENGTH_MAX : limit / 2;
@@ -191,7 +204,14 @@ static bool plan_default(struct swarm_founding *founding,
     return false;
 }
 
-/* Chosen bits keep the default's coefficients, so they cost only time. */
+bool swarm_plan_is_exact(const struct swarm_founding *founding,
+                         const struct swarm_facts *facts) {
+    return facts->group_size != 0 ||
+           (is_extended(founding, facts) && facts->bits == 0 &&
+            facts->coefficients == 0 && facts->daily_bytes == 0);
+}
+
+/* Chosen bits keep the coefficients of 4 bits, so they cost only time. */
 int swarm_plan(struct swarm_founding *founding,
                const struct swarm_facts *facts) {
     bool fits;
@@ -202,7 +222,14 @@ int swarm_plan(struct swarm_founding *founding,
     founding->has_early_steps = facts->has_early_steps;
     founding->limits =
         (struct qres_policy_limits){facts->daily_bytes, facts->deadline_s};
-    fits = plan_default(founding, facts);
+    if (qres_training_has_payloads(&founding->training)) {
+        founding->training.coefficients = QRES_COEFFICIENTS_ALL;
+        fits = plan_bits(founding, facts,
+                         facts->group_size != 0 ? QRES_MASKED_BITS : 0,
+                         SWARM_STEP_MAX_S);
+    } else {
+        fits = plan_rounded(founding, facts);
+    }
     if (facts->bits != 0 && facts->bits != founding->training.change_bits) {
         fits = plan_bits(founding, facts, facts->bits, SWARM_STEP_MAX_S);
     }

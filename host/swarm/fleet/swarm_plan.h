@@ -14,22 +14,27 @@ enum {
 };
 
 struct swarm_facts {
-    uint32_t members;     /* 2 to QRES_TRAINING_MEMBERS_MAX */
-    uint32_t always_on;   /* 1 to `members`; at least 4 if is_untrusted */
-    uint64_t daily_bytes; /* that a member may send; 0: no limit */
-    uint64_t step_us;     /* 0: derive it */
-    uint32_t deadline_s;  /* for training; 0: it follows the usual time */
-    uint32_t bits;        /* per coefficient: 4, 8, 24 or 64; 0: derive them */
-    uint32_t group_size;  /* least members of a masked group; 0: no masks */
+    uint32_t members;      /* 2 to QRES_TRAINING_MEMBERS_MAX */
+    uint32_t always_on;    /* 1 to `members`; at least 4 if is_untrusted */
+    uint64_t daily_bytes;  /* that a member may send; 0: no limit */
+    uint64_t step_us;      /* 0: derive it */
+    uint32_t deadline_s;   /* for training; 0: it follows the usual time */
+    uint32_t bits;         /* per coefficient: 4, 8, 24 or 64; 0: derive them */
+    uint32_t coefficients; /* at most; 0: as many as the other facts allow */
+    uint32_t group_size;   /* least members of a masked group; 0: no masks */
     bool has_early_steps;
     bool is_untrusted;
     bool has_microcontrollers;
     bool is_one_machine;
 };
 
+/* Whether no fact asks for rounding. With masks, a budget costs only time. */
+bool swarm_plan_is_exact(const struct swarm_founding *founding,
+                         const struct swarm_facts *facts);
+
 /*
  * Sets the size, the step and the training parameters of `founding`, whose
- * training.weights and privacy must be set. The policy is extended unless it is
+ * training.weights, training.projection, packed_size and privacy must be set. The policy is extended unless it is
  * for microcontrollers or class sums. Returns 0, or QRES_E_RANGE if daily_bytes
  * is too small; `founding` is then the last plan that exceeded it.
  */
@@ -42,7 +47,7 @@ uint64_t swarm_plan_step_us(const struct swarm_founding *founding,
 
 struct step_traffic swarm_plan_traffic(const struct swarm_founding *founding);
 
-/* The bytes of memory in which an always-on member combines all changes. */
+/* The bytes of memory in which an always-on member combines the changes. */
 size_t swarm_plan_memory(const struct swarm_founding *founding);
 
 #define PLAN_TRAFFIC_RESERVE 1.2

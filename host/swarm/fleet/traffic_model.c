@@ -242,6 +242,8 @@ enum {
     METRIC_BYTES = 32,
     OFFER_BYTES = 45 + QRES_SIGNATURE_SIZE, /* spec/masked_groups.md 2 */
     HOLDER_BYTES = 5,
+    PAYLOAD_ID_BYTES = 32,
+    SLOT_BYTES = 16, /* spec/exact_steps.md 6 */
     PUSH_HEAD = COMMITTEE_HEAD + 2,
     PIECE_HEAD = COMMITTEE_HEAD + 9,
     ACK_BYTES = LINK_HEADERS + COMMITTEE_HEAD + 2,
@@ -255,6 +257,8 @@ enum {
 
 /* Covers the lookups of addresses and certificates. */
 #define COMMITTEE_MARGIN 1.02
+/* The headers and acknowledgements of a payload. */
+#define PAYLOAD_MARGIN 1.07
 
 struct transfer {
     double pieces;
@@ -305,6 +309,35 @@ count_messages(const struct qres_swarm_policy *policy,
         contributor};
 }
 
+/* What an update and a result contain, and the payloads that follow them. */
+struct step_contents {
+    size_t change;
+    size_t delta;
+    double upload;
+    double download;
+};
+
+static struct step_contents count_contents(const struct qres_training *training,
+                                           size_t packed_size) {
+    size_t count = qres_training_coefficients(training);
+    unsigned bits = training->change_bits;
+    bool has_groups = qres_training_has_groups(training);
+    size_t upload = has_groups ? sizeof(uint64_t) * count : packed_size;
+
+    if (qres_training_has_payloads(training)) {
+        return (struct step_contents){
+            PAYLOAD_ID_BYTES +
+                (has_groups ? (QRES_METRICS_MAX + 3) * SLOT_BYTES : 0u),
+            PAYLOAD_ID_BYTES, PAYLOAD_MARGIN * (double)upload,
+            PAYLOAD_MARGIN * (double)packed_size};
+    }
+    return (struct step_contents){
+        .change = has_groups ? sizeof(uint32_t) * (count + 2)
+                             : QRES_CHANGE_SIZE(count, bits),
+        .delta = QRES_CHANGE_SIZE(
+            count, bits == QRES_EXACT_BITS ? bits : QRES_DELTA_BITS_FOR(bits))};
+}
+
 /*
  * The same for a chained policy (7), which also has a report per step. Trusting
  * members have no voters, so they all fetch the result from the proposer. Under
@@ -314,36 +347,32 @@ count_messages(const struct qres_swarm_policy *policy,
  */
 static struct step_traffic
 count_chained_messages(const struct qres_swarm_policy *policy,
-                       const struct qres_training *training, uint32_t members,
-                       uint32_t group_size, uint32_t reported) {
-    size_t count = qres_training_coefficients(training);
+                       const struct qres_training *training, size_t packed_size,
+                       uint32_t members, uint32_t group_size,
+                       uint32_t reported) {
+    const struct step_contents sizes = count_contents(training, packed_size);
     size_t votes = (2u * training->faults + 1) * (4 + QRES_SIGNATURE_SIZE);
     bool is_extended = qres_policy_is_extended(policy);
     bool has_groups = qres_training_has_groups(training);
-    size_t change = has_groups ? sizeof(uint32_t) * (count + 2)
-                               : QRES_CHANGE_SIZE(count, training->change_bits);
-    size_t delta = training->change_bits == QRES_EXACT_BITS
-                       ? change
-                       : QRES_CHANGE_SIZE(
-                             count, QRES_DELTA_BITS_FOR(training->change_bits));
     double offer = has_groups ? OFFER_BYTES : 0;
     double invitation =
         has_groups ? group_size * (HOLDER_BYTES + offer) - offer : 0;
     struct transfer update = split(
         policy,
-        (is_extended ? 11 : 10) + change +
+        (is_extended ? 11 : 10) + sizes.change +
             qres_policy_metrics(policy) * METRIC_BYTES + QRES_SIGNATURE_SIZE,
         CHAINED_HEAD + 4);
-    struct transfer result =
-        split(policy,
-              (is_extended ? 30 : 25) + delta + reported * METRIC_BYTES + votes,
-              CHAINED_HEAD + 13);
+    struct transfer result = split(policy,
+                                   (is_extended ? 30 : 25) + sizes.delta +
+                                       reported * METRIC_BYTES + votes,
+                                   CHAINED_HEAD + 13);
     double ranks = 3.0 * training->faults + 1;
     double seats = policy->fleet;
-    double offers = ranks == 1 || update.pieces > 1;
-    double upload = update.bytes + offers * CONTROL_BYTES + offer;
+    double offers = ranks == 1 || update.pieces > 1 || sizes.upload != 0;
+    double upload =
+        update.bytes + sizes.upload + offers * CONTROL_BYTES + offer;
     double receipt = (update.pieces + 2 * offers) * CONTROL_BYTES + invitation;
-    double delivery = CONTROL_BYTES + result.bytes;
+    double delivery = CONTROL_BYTES + result.bytes + sizes.download;
     double ballots =
         ranks == 1
             ? (seats - 1) * 2 * CONTROL_BYTES
@@ -415,10 +444,10 @@ static void add_masks(struct step_traffic *traffic, double seats,
 struct step_traffic traffic_per_step(const struct qres_swarm_policy *policy,
                                      const struct qres_training *training,
                                      const struct traffic_masks *masks,
-                                     uint32_t members) {
+                                     size_t packed_size, uint32_t members) {
     struct step_traffic traffic =
         qres_policy_is_chained(policy)
-            ? count_chained_messages(policy, training, members,
+            ? count_chained_messages(policy, training, packed_size, members,
                                      masks->group_max,
                                      qres_policy_metrics(policy))
             : count_messages(policy, training, members);
@@ -426,8 +455,8 @@ struct step_traffic traffic_per_step(const struct qres_swarm_policy *policy,
     QRES_ASSERT(qres_policy_is_committee(policy) && members >= policy->fleet);
     if (qres_policy_is_extended(
             policy)) { /* only the peaks allow for metrics */
-        traffic.mean = count_chained_messages(policy, training, members,
-                                              masks->group_max, 0)
+        traffic.mean = count_chained_messages(policy, training, packed_size,
+                                              members, masks->group_max, 0)
                            .mean;
     }
     add_handshakes(&traffic, policy->fleet, 3.0 * training->faults + 1,

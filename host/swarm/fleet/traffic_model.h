@@ -47,10 +47,13 @@ struct step_traffic {
     double unseated; /* mean of a member without a seat */
 };
 
-/* For a committee swarm with at least policy->fleet members. */
+/*
+ * For a committee swarm with at least policy->fleet members. Under an exact
+ * policy, models have `packed_size` bytes, and count as incompressible.
+ */
 struct step_traffic traffic_per_step(const struct qres_swarm_policy *policy,
                                      const struct qres_training *training,
                                      const struct traffic_masks *masks,
-                                     uint32_t members);
+                                     size_t packed_size, uint32_t members);
 
 #endif

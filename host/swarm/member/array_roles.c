@@ -13,6 +13,7 @@
 #define MARK_PREFIX    "qres "
 #define MARK_LOCAL     "qres local"
 #define MARK_FROZEN    "qres frozen"
+#define MARK_BFLOAT16  "qres bfloat16"
 #define MARK_STATISTIC "qres statistic"
 
 static const char *last_name_part(const char *name) {
@@ -29,11 +30,8 @@ int array_roles_read(struct model_array *array, struct fault *fault) {
                                         "moving_mean", "moving_variance"};
     const char *comment = array->member->comment;
 
-    if (array->is_integer) {
-        array->mark = ARRAY_LOCAL;
-        return QRES_OK;
-    }
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+    for (size_t i = 0; !array->is_integer && i < sizeof names / sizeof names[0];
+         i++) {
         if (strcmp(last_name_part(array->name), names[i]) == 0) {
             array->is_named_statistic = true;
             array->statistic = i % 2 == 0 ? ARRAY_MEAN : ARRAY_VARIANCE;
@@ -43,11 +41,15 @@ int array_roles_read(struct model_array *array, struct fault *fault) {
         array->mark = ARRAY_LOCAL;
     } else if (strcmp(comment, MARK_FROZEN) == 0) {
         array->mark = ARRAY_FROZEN;
+    } else if (strcmp(comment, MARK_BFLOAT16) == 0 && !array->is_integer &&
+               array->width == 4) {
+        array->is_bfloat16 = true;
     } else if (strcmp(comment, MARK_STATISTIC) != 0 &&
                strncmp(comment, MARK_PREFIX, strlen(MARK_PREFIX)) == 0) {
         return fault_set(fault, QRES_E_DATA,
                          "array '%.60s' has the unknown mark '%s'; expected "
-                         "'" MARK_LOCAL "' or '" MARK_FROZEN "'",
+                         "'" MARK_LOCAL "' or '" MARK_FROZEN
+                         "', or for float32 '" MARK_BFLOAT16 "'",
                          array->name, comment);
     }
     return QRES_OK;
@@ -56,12 +58,14 @@ int array_roles_read(struct model_array *array, struct fault *fault) {
 void array_roles_write(struct model_array *array) {
     const char *mark = "";
 
-    if (array->role == ARRAY_FROZEN) {
-        mark = MARK_FROZEN;
-    } else if (array->is_named_statistic && array->mark != ARRAY_LOCAL) {
-        mark = model_array_is_averaged(array) ? MARK_STATISTIC : "";
-    } else if (array->role == ARRAY_LOCAL && !array->is_integer) {
-        mark = MARK_LOCAL;
+    if (array->mark != ARRAY_TRAINED) {
+        mark = array->mark == ARRAY_FROZEN ? MARK_FROZEN : MARK_LOCAL;
+    } else if (array->role == ARRAY_LOCAL) {
+        mark = array->is_integer || array->is_named_statistic ? "" : MARK_LOCAL;
+    } else if (array->is_bfloat16) {
+        mark = MARK_BFLOAT16;
+    } else if (array->is_named_statistic) {
+        mark = MARK_STATISTIC;
     }
     (void)snprintf(array->member->comment, ZIP_COMMENT_SIZE, "%s", mark);
 }
@@ -152,26 +156,36 @@ int array_roles_find_unnamed(struct model_file *model) {
     return QRES_OK;
 }
 
+static bool is_local_by_type(const struct model_array *array,
+                             enum model_mode mode) {
+    return mode == MODEL_EXACT ? array->header.descr[1] == 'b'
+                               : array->is_integer;
+}
+
 static enum array_role choose_role(const struct model_array *array,
-                                   enum model_statistics statistics) {
-    if (array->mark != ARRAY_TRAINED || array->statistic == ARRAY_TRAINED) {
+                                   enum model_mode mode) {
+    if (is_local_by_type(array, mode)) {
+        return ARRAY_LOCAL;
+    }
+    if (array->mark != ARRAY_TRAINED || array->statistic == ARRAY_TRAINED ||
+        mode == MODEL_STATISTICS_TRAINED || mode == MODEL_EXACT) {
         return array->mark;
     }
-    if (statistics == MODEL_STATISTICS_AVERAGED) {
+    if (mode == MODEL_STATISTICS_AVERAGED) {
         return array->statistic;
     }
-    return statistics == MODEL_STATISTICS_LOCAL || array->is_named_statistic
+    return mode == MODEL_STATISTICS_LOCAL || array->is_named_statistic
                ? ARRAY_LOCAL
                : ARRAY_TRAINED;
 }
 
-void model_file_assign_roles(struct model_file *model,
-                             enum model_statistics statistics) {
+void model_file_assign_roles(struct model_file *model, enum model_mode mode) {
+    model->mode = mode;
     model->weights = 0;
     for (size_t i = 0; i < model->arrays.count; i++) {
         struct model_array *array = &model->arrays.items[i];
 
-        array->role = choose_role(array, statistics);
+        array->role = choose_role(array, mode);
         if (array->role == ARRAY_TRAINED) {
             array->span.first = model->weights;
             model->weights += array->span.count;
@@ -197,7 +211,8 @@ struct model_summary model_file_summarise(const struct model_file *model) {
             summary.frozen++;
         } else if (model_array_is_averaged(array)) {
             summary.averaged++;
-        } else if (array->role == ARRAY_LOCAL && !array->is_integer) {
+        } else if (array->role == ARRAY_LOCAL &&
+                   !is_local_by_type(array, model->mode)) {
             summary.local++;
             summary.first_local = array->name;
         } else if (array->statistic == ARRAY_VARIANCE) {
@@ -213,8 +228,8 @@ const char *model_file_integer_name(const struct model_file *model,
         for (size_t i = 0; i < model->arrays.count; i++) {
             const struct model_array *array = &model->arrays.items[i];
 
-            if (array->is_integer && (array->span.count == 1) == is_scalar &&
-                index-- == 0) {
+            if (is_local_by_type(array, model->mode) &&
+                (array->span.count == 1) == is_scalar && index-- == 0) {
                 return array->name;
             }
         }

@@ -78,9 +78,37 @@ void model_array_store(struct model_array *array, uint32_t from,
     }
 }
 
+uint64_t model_array_get_bits(const struct model_array *array, uint32_t index) {
+    const size_t mask = swap_mask(array, false);
+    const uint8_t *stored = element_at(array, index);
+    uint64_t bits = 0;
+
+    for (size_t k = 0; k < array->width; k++) {
+        bits |= (uint64_t)stored[k ^ mask] << 8 * k;
+    }
+    return bits;
+}
+
+void model_array_set_bits(struct model_array *array, uint32_t index,
+                          uint64_t bits) {
+    const size_t mask = swap_mask(array, false);
+    uint8_t *stored = element_at(array, index);
+
+    for (size_t k = 0; k < array->width; k++) {
+        stored[k ^ mask] = (uint8_t)(bits >> 8 * k);
+    }
+}
+
+void model_array_copy(struct model_array *array,
+                      const struct model_array *source) {
+    for (uint32_t i = 0; array != source && i < array->span.count; i++) {
+        model_array_set_bits(array, i, model_array_get_bits(source, i));
+    }
+}
+
 union element {
-    uint8_t bytes[sizeof(double)];
-    uint16_t f16;
+    uint32_t bits32;
+    uint64_t bits64;
     float f32;
     double f64;
 };
@@ -103,32 +131,26 @@ static uint16_t round_to_half(double value) {
 }
 
 double model_array_get(const struct model_array *array, uint32_t index) {
-    const size_t mask = swap_mask(array, is_host_big_endian());
-    const uint8_t *stored = element_at(array, index);
-    union element element = {{0}};
+    const uint64_t bits = model_array_get_bits(array, index);
 
-    for (size_t k = 0; k < array->width; k++) {
-        element.bytes[k] = stored[k ^ mask];
+    if (array->width == 2) {
+        return widen_half((uint16_t)bits);
     }
-    return array->width == 2   ? widen_half(element.f16)
-           : array->width == 4 ? (double)element.f32
-                               : element.f64;
+    return array->width == 4
+               ? (double)(union element){.bits32 = (uint32_t)bits}.f32
+               : (union element){.bits64 = bits}.f64;
 }
 
 void model_array_set(struct model_array *array, uint32_t index, double value) {
-    const size_t mask = swap_mask(array, is_host_big_endian());
-    uint8_t *stored = element_at(array, index);
-    union element element = {.f64 = value};
+    uint64_t bits = (union element){.f64 = value}.bits64;
 
     if (array->width == 2) {
-        element.f16 = round_to_half(value);
+        bits = round_to_half(value);
     } else if (array->width == 4) {
-        element.f32 =
-            (float)copysign(fmin(fabs(value), (double)FLT_MAX), value);
+        value = copysign(fmin(fabs(value), (double)FLT_MAX), value);
+        bits = (union element){.f32 = (float)value}.bits32;
     }
-    for (size_t k = 0; k < array->width; k++) {
-        stored[k ^ mask] = element.bytes[k];
-    }
+    model_array_set_bits(array, index, bits);
 }
 
 int model_array_check_finite(const struct model_array *array,
@@ -139,7 +161,7 @@ int model_array_check_finite(const struct model_array *array,
                               : array->width == 4 ? 0x7f80
                                                   : 0x7ff0;
 
-    for (uint32_t i = 0; i < array->span.count; i++) {
+    for (uint32_t i = 0; !array->is_integer && i < array->span.count; i++) {
         const uint8_t *element = element_at(array, i);
 
         if (((element[top] * 256u + element[top ^ 1]) & exponent) == exponent) {

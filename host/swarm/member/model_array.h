@@ -26,7 +26,8 @@ struct model_array {
     struct npy_header header;
     uint8_t *elements; /* in `member` */
     size_t width;      /* bytes per element */
-    bool is_integer;
+    bool is_integer;   /* or Boolean */
+    bool is_bfloat16;  /* by its mark; it is stored as binary32 */
     bool is_named_statistic;
     enum array_role mark;      /* local, frozen, or trained if it has none */
     enum array_role statistic; /* mean, variance, or trained if it is neither */
@@ -37,6 +38,10 @@ struct model_array {
 static inline bool model_array_is_averaged(const struct model_array *array) {
     return array->role == ARRAY_MEAN || array->role == ARRAY_VARIANCE;
 }
+
+/* Returns the array of `model` that has the name of `other`, or NULL. */
+struct model_array *model_file_find(const struct model_file *model,
+                                    const struct model_array *other);
 
 /* ==== Elements (model_array.c) ============================================ */
 
@@ -56,6 +61,15 @@ void model_array_store(struct model_array *array, uint32_t from,
 void model_array_load_little_endian(const struct model_array *array,
                                     uint32_t from, struct model_chunk *chunk);
 
+/* The arrays have the same shape and type, and may be the same. */
+void model_array_copy(struct model_array *array,
+                      const struct model_array *source);
+
+uint64_t model_array_get_bits(const struct model_array *array, uint32_t index);
+void model_array_set_bits(struct model_array *array, uint32_t index,
+                          uint64_t bits);
+
+/* These two require a floating-point array. */
 double model_array_get(const struct model_array *array, uint32_t index);
 /* Clamps the value to the array's type, and rounds it to nearest even. */
 void model_array_set(struct model_array *array, uint32_t index, double value);

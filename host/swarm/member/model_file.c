@@ -12,6 +12,7 @@
 #include "fault.h"
 #include "input.h"
 #include "model_array.h"
+#include "model_layout.h"
 #include "output.h"
 
 #define DIGEST_PREFIX "qres weights 1"
@@ -108,9 +109,8 @@ static int read_array(struct model_array *array, struct zip_member *member,
                          array->name);
     }
     RETURN_IF_ERROR(array_roles_read(array, fault));
-    return array->is_integer || array->is_named_statistic
-               ? QRES_OK
-               : model_array_check_finite(array, fault);
+    return array->is_named_statistic ? QRES_OK
+                                     : model_array_check_finite(array, fault);
 }
 
 static int compare_names(const void *left, const void *right) {
@@ -121,9 +121,8 @@ static int compare_names(const void *left, const void *right) {
     return order != 0 ? order : strcmp(a->name, b->name);
 }
 
-/* Returns the array of `model` that has the name of `other`, or NULL. */
-static struct model_array *find_array(const struct model_file *model,
-                                      const struct model_array *other) {
+struct model_array *model_file_find(const struct model_file *model,
+                                    const struct model_array *other) {
     return bsearch(other, model->arrays.items, model->arrays.count,
                    sizeof *other, compare_names);
 }
@@ -143,11 +142,6 @@ static int number_weights(struct model_file *model, struct fault *fault) {
         }
         weights += array->mark == ARRAY_TRAINED ? array->span.count : 0;
     }
-    RETURN_IF_ERROR(fault_code(fault, array_roles_find_unnamed(model)));
-    if (weights <= UINT32_MAX) {
-        model_file_assign_roles(model, MODEL_STATISTICS_LOCAL_IF_NAMED);
-        weights = model->weights;
-    }
     if (model->arrays.count == 0) {
         return fault_set(
             fault, QRES_E_DATA,
@@ -155,12 +149,13 @@ static int number_weights(struct model_file *model, struct fault *fault) {
             "without get_parameters; save the model's own weights, "
             "or use `qres swarm create --flower APP`");
     }
-    if (weights == 0 || weights > UINT32_MAX) {
-        return fault_set(
-            fault, QRES_E_DATA,
-            "found %llu floating-point weights; expected 1 to 4294967295",
-            (unsigned long long)weights);
+    if (weights > UINT32_MAX) {
+        return fault_set(fault, QRES_E_DATA,
+                         "found %llu weights; expected at most 4294967295",
+                         (unsigned long long)weights);
     }
+    RETURN_IF_ERROR(fault_code(fault, array_roles_find_unnamed(model)));
+    model_file_assign_roles(model, MODEL_STATISTICS_LOCAL_IF_NAMED);
     return QRES_OK;
 }
 
@@ -246,10 +241,27 @@ static void hash_array(crypto_hash_sha256_state *hash,
     }
 }
 
-void model_file_digest(const struct model_file *model,
-                       uint8_t digest[MODEL_DIGEST_SIZE]) {
+static int identify_packed(const struct model_file *model,
+                           uint8_t id[PAYLOAD_ID_SIZE]) {
+    const size_t size = model_file_packed_size(model);
+    uint8_t *packed = malloc(size);
+
+    if (packed == NULL) {
+        return QRES_E_MEMORY;
+    }
+    model_file_pack(model, model, packed);
+    payload_identify(packed, size, id);
+    free(packed);
+    return QRES_OK;
+}
+
+int model_file_digest(const struct model_file *model,
+                      uint8_t digest[MODEL_DIGEST_SIZE]) {
     crypto_hash_sha256_state hash;
 
+    if (model->mode == MODEL_EXACT) {
+        return identify_packed(model, digest);
+    }
     (void)crypto_hash_sha256_init(&hash);
     (void)crypto_hash_sha256_update(&hash, (const uint8_t *)DIGEST_PREFIX,
                                     strlen(DIGEST_PREFIX));
@@ -269,34 +281,55 @@ void model_file_digest(const struct model_file *model,
         }
     }
     (void)crypto_hash_sha256_final(&hash, digest);
+    return QRES_OK;
 }
 
-bool model_file_identify(struct model_file *initial,
-                         const struct qres_training *training) {
-    static const enum model_statistics choices[] = {
-        MODEL_STATISTICS_AVERAGED, MODEL_STATISTICS_LOCAL,
-        MODEL_STATISTICS_LOCAL_IF_NAMED};
-    enum model_statistics closest = MODEL_STATISTICS_LOCAL_IF_NAMED;
+int model_file_identify(struct model_file *initial,
+                        const struct qres_training *training,
+                        struct fault *fault) {
+    static const enum model_mode modes[] = {
+        MODEL_EXACT, MODEL_STATISTICS_AVERAGED, MODEL_STATISTICS_TRAINED,
+        MODEL_STATISTICS_LOCAL, MODEL_STATISTICS_LOCAL_IF_NAMED};
     uint8_t digest[MODEL_DIGEST_SIZE];
+    bool has_size = false;
 
-    for (size_t i = 0; i < sizeof choices / sizeof choices[0]; i++) {
-        model_file_assign_roles(initial, choices[i]);
+    for (size_t i = 0; i < sizeof modes / sizeof modes[0]; i++) {
+        if ((modes[i] == MODEL_EXACT) != qres_training_has_payloads(training)) {
+            continue;
+        }
+        model_file_assign_roles(initial, modes[i]);
         if (initial->weights == training->weights) {
-            closest = choices[i];
-            model_file_digest(initial, digest);
+            has_size = true;
+            RETURN_IF_ERROR(
+                fault_code(fault, model_file_digest(initial, digest)));
             if (memcmp(digest, training->initial, sizeof digest) == 0) {
-                return true;
+                return QRES_OK;
             }
         }
     }
-    model_file_assign_roles(initial, closest);
-    return false;
+    if (has_size) {
+        return fault_set(fault, QRES_E_DATA,
+                         "differs from the swarm's initial weights; use the "
+                         "file with which the swarm was created");
+    }
+    return fault_set(fault, QRES_E_DATA,
+                     "has %lu weights, but the swarm's model has %lu; use the "
+                     "file with which the swarm was created",
+                     (unsigned long)initial->weights,
+                     (unsigned long)training->weights);
 }
 
 /* Formats the type and shape, as in "float32[3][4]". */
 static const char *format_layout(const struct model_array *array,
                                  char text[LAYOUT_SIZE]) {
-    (void)snprintf(text, LAYOUT_SIZE, "float%zu", 8 * array->width);
+    const char kind = array->header.descr[1];
+
+    (void)snprintf(text, LAYOUT_SIZE, "%s%zu",
+                   kind == 'f'   ? "float"
+                   : kind == 'i' ? "int"
+                   : kind == 'u' ? "uint"
+                                 : "bool",
+                   8 * array->width);
     for (unsigned axis = 0; axis < array->header.rank; axis++) {
         size_t used = strlen(text);
 
@@ -309,9 +342,10 @@ static const char *format_layout(const struct model_array *array,
 static int refuse_array(const char *problem, const struct model_array *array,
                         struct fault *fault) {
     return fault_set(fault, QRES_E_DATA,
-                     "%s floating-point array '%.80s'; save the same arrays as "
+                     "%s %s array '%.80s'; save the same arrays as "
                      "in the initial weights",
-                     problem, array->name);
+                     problem, array->is_integer ? "integer" : "floating-point",
+                     array->name);
 }
 
 static int match_array(const struct model_array *found,
@@ -319,10 +353,10 @@ static int match_array(const struct model_array *found,
                        struct fault *fault) {
     char layouts[2][LAYOUT_SIZE];
 
-    if (found == NULL || found->is_integer) {
+    if (found == NULL) {
         return refuse_array("missing", expected, fault);
     }
-    if (found->width != expected->width ||
+    if (strcmp(found->header.descr + 1, expected->header.descr + 1) != 0 ||
         found->header.rank != expected->header.rank ||
         memcmp(found->header.shape, expected->header.shape,
                found->header.rank * sizeof(uint64_t)) != 0) {
@@ -348,19 +382,23 @@ static int match_array(const struct model_array *found,
 
 int model_file_match(struct model_file *model, const struct model_file *initial,
                      struct fault *fault) {
+    if (initial->mode == MODEL_EXACT) {
+        model_file_assign_roles(model, MODEL_EXACT);
+    }
     for (size_t i = 0; i < initial->arrays.count; i++) {
         const struct model_array *expected = &initial->arrays.items[i];
 
         if (expected->role != ARRAY_LOCAL) {
             RETURN_IF_ERROR(
-                match_array(find_array(model, expected), expected, fault));
+                match_array(model_file_find(model, expected), expected, fault));
         }
     }
     for (size_t i = 0; i < model->arrays.count; i++) {
         struct model_array *found = &model->arrays.items[i];
-        const struct model_array *expected = find_array(initial, found);
+        const struct model_array *expected = model_file_find(initial, found);
 
-        if (expected != NULL && !expected->is_integer) {
+        if (expected != NULL && expected->is_integer == found->is_integer) {
+            found->is_bfloat16 = expected->is_bfloat16 && found->width == 4;
             found->mark = expected->mark;
             found->role = expected->role;
             found->span.first = expected->span.first;
@@ -374,7 +412,7 @@ int model_file_match(struct model_file *model, const struct model_file *initial,
 
 static bool is_same_in(const struct model_file *model,
                        const struct model_array *array) {
-    const struct model_array *other = find_array(model, array);
+    const struct model_array *other = model_file_find(model, array);
 
     for (uint32_t i = 0; i < array->span.count; i++) {
         if (model_array_get(array, i) != model_array_get(other, i)) {
@@ -416,8 +454,9 @@ static struct qres_weight_span statistic_span(const struct model_array *array,
 static int sum_statistics(const struct model_change *change,
                           const struct model_array *initial,
                           const struct qres_training *training, int64_t *sums) {
-    const struct model_array *base = find_array(change->base, initial);
-    const struct model_array *trained = find_array(change->trained, initial);
+    const struct model_array *base = model_file_find(change->base, initial);
+    const struct model_array *trained =
+        model_file_find(change->trained, initial);
 
     for (uint32_t i = 0; i < initial->span.count; i++) {
         const struct qres_weight_span span = statistic_span(initial, i);
@@ -435,8 +474,9 @@ static int sum_statistics(const struct model_change *change,
 static int sum_weights(const struct model_change *change,
                        const struct model_array *initial,
                        const struct qres_training *training, int64_t *sums) {
-    const struct model_array *base = find_array(change->base, initial);
-    const struct model_array *trained = find_array(change->trained, initial);
+    const struct model_array *base = model_file_find(change->base, initial);
+    const struct model_array *trained =
+        model_file_find(change->trained, initial);
     struct model_chunk before;
     struct model_chunk after;
 
@@ -487,8 +527,8 @@ static int project_exactly(const struct model_change *change,
          i++) {
         const struct model_array *array = &change->initial->arrays.items[i];
         const struct model_array *const arrays[] = {
-            array, find_array(change->base, array),
-            find_array(change->trained, array)};
+            array, model_file_find(change->base, array),
+            model_file_find(change->trained, array)};
 
         if (array->role == ARRAY_TRAINED || model_array_is_averaged(array)) {
             result = exact_projection_add(&exact, arrays, sums);
@@ -548,10 +588,8 @@ static int rebuild_array(struct model_array *array,
     }
     for (uint32_t at = 0; at < initial->span.count; at += MODEL_CHUNK_COUNT) {
         model_array_load(initial, at, &chunk);
-        if (initial->role != ARRAY_FROZEN) {
-            RETURN_IF_ERROR(qres_projection_rebuild(
-                training, &chunk.span, chunk.bytes, coefficients, chunk.bytes));
-        }
+        RETURN_IF_ERROR(qres_projection_rebuild(
+            training, &chunk.span, chunk.bytes, coefficients, chunk.bytes));
         model_array_store(array, at, &chunk);
     }
     return QRES_OK;
@@ -569,16 +607,17 @@ int model_file_rebuild(struct model_file *model,
     QRES_ASSERT(model->weights == initial->weights);
     for (size_t i = 0; result == QRES_OK && i < model->arrays.count; i++) {
         struct model_array *array = &model->arrays.items[i];
-        const struct model_array *start = find_array(initial, array);
+        const struct model_array *start = model_file_find(initial, array);
 
         array_roles_write(array);
-        if (array->role == ARRAY_LOCAL) {
-            continue;
+        if (array->role == ARRAY_FROZEN) {
+            model_array_copy(array, start);
+        } else if (array->role != ARRAY_LOCAL) {
+            result = exact.labels != NULL
+                         ? exact_projection_rebuild(&exact, start, coefficients,
+                                                    array)
+                         : rebuild_array(array, start, training, coefficients);
         }
-        result =
-            exact.labels != NULL && array->role != ARRAY_FROZEN
-                ? exact_projection_rebuild(&exact, start, coefficients, array)
-                : rebuild_array(array, start, training, coefficients);
     }
     free(exact.labels);
     return fault_code(fault, result);

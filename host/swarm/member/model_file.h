@@ -44,20 +44,23 @@ ARRAY_STRUCT(zip_archive, struct zip_member);
 
 struct model_array;
 
+/* The rules by which a swarm gives the arrays their roles. */
+enum model_mode {
+    MODEL_STATISTICS_LOCAL_IF_NAMED, /* after reading a file */
+    MODEL_STATISTICS_LOCAL,
+    MODEL_STATISTICS_AVERAGED,
+    MODEL_STATISTICS_TRAINED,
+    MODEL_EXACT /* integers are trained too: spec/exact_steps.md 2 */
+};
+
 struct model_file {
     struct zip_archive archive;       /* all arrays, as in the file */
     ARRAY(struct model_array) arrays; /* in canonical order */
     uint32_t weights;                 /* trained or averaged */
+    enum model_mode mode;
 };
 
-/* How a swarm treats the statistics of batch normalisation. */
-enum model_statistics {
-    MODEL_STATISTICS_LOCAL_IF_NAMED, /* after reading a file */
-    MODEL_STATISTICS_LOCAL,
-    MODEL_STATISTICS_AVERAGED
-};
-
-/* Counts of floating-point arrays. Names point into the model, or are NULL. */
+/* Counts of arrays. Names point into the model, or are NULL. */
 struct model_summary {
     size_t local;
     size_t frozen;
@@ -80,14 +83,14 @@ int model_file_parse(struct model_file *model, const uint8_t *data, size_t size,
                      struct fault *fault);
 void model_file_free(struct model_file *model);
 
-void model_file_digest(const struct model_file *model,
-                       uint8_t digest[MODEL_DIGEST_SIZE]);
+/* With MODEL_EXACT, this is the model's id. Returns 0 or QRES_E_MEMORY. */
+int model_file_digest(const struct model_file *model,
+                      uint8_t digest[MODEL_DIGEST_SIZE]);
 
-/* Changes the number of weights and the digest, if there are statistics. */
-void model_file_assign_roles(struct model_file *model,
-                             enum model_statistics statistics);
+/* Can change the number of weights, even to 0, and the digest. */
+void model_file_assign_roles(struct model_file *model, enum model_mode mode);
 struct model_summary model_file_summarise(const struct model_file *model);
-/* Names an integer or Boolean array, scalars last. NULL after the last one. */
+/* Names an array that is local by its type, scalars last; finally NULL. */
 const char *model_file_integer_name(const struct model_file *model,
                                     size_t index);
 /* Whether the model is a single trained array of zeros. */
@@ -95,15 +98,16 @@ bool model_file_is_blank(const struct model_file *model);
 
 /*
  * Assigns the roles with which the model has the digest and the number of
- * weights in `training`. Returns false if it is not that swarm's initial model.
+ * weights in `training`. Fails if it is not that swarm's initial model.
  */
-bool model_file_identify(struct model_file *initial,
-                         const struct qres_training *training);
+int model_file_identify(struct model_file *initial,
+                        const struct qres_training *training,
+                        struct fault *fault);
 
 /*
  * Checks that the shared arrays have the names, shapes and types of those in
- * `initial`, and gives them its roles. The next three functions require this of
- * their models.
+ * `initial`, and gives them its roles. The functions below that receive both
+ * models require this.
  */
 int model_file_match(struct model_file *model, const struct model_file *initial,
                      struct fault *fault);
@@ -128,5 +132,18 @@ int model_file_rebuild(struct model_file *model,
 /* Writes all arrays in the order and layout in which they were read. */
 int model_file_write(const struct model_file *model, struct output *out,
                      struct fault *fault);
+
+/* ==== Exact models (model_packing.c) ====================================== */
+
+/* These require MODEL_EXACT. Spec: spec/exact_steps.md 2. */
+
+size_t model_file_packed_size(const struct model_file *model);
+/* Rounds the values of bfloat16 arrays. `model` may be `initial`. */
+void model_file_pack(const struct model_file *model,
+                     const struct model_file *initial, uint8_t *packed);
+/* Sets the shared arrays to a packed model. `model` may be `initial`. */
+int model_file_unpack(struct model_file *model,
+                      const struct model_file *initial, const uint8_t *packed,
+                      size_t size, struct fault *fault);
 
 #endif
