@@ -153,6 +153,7 @@ recorder_tests(slow entities uplink_fleet uplink_pieces uplink_silence witness)
 recorder_tests(extended alerts display_names first_estimate forecast model_api monitor silence
   array_roles operations python_models swarm_clients traffic)
 recorder_tests(extended model_extended model_history model_submissions)
+recorder_tests(extended exact_files)
 recorder_test(model_files GROUP extended)
 recorder_test(swarm_accuracy GROUP extended)
 long_recorder_test(swarm_accuracy training test_swarm_accuracy.py long)

@@ -7,6 +7,7 @@ with the reference implementation and with qres.Swarm. The last case uses record
 
 from __future__ import annotations
 
+import hashlib
 import io
 import json
 import os
@@ -46,6 +47,10 @@ USAGE, IO, DATA = 2, 3, 4  # exit codes
 RANDOM = np.random.default_rng(1)
 
 
+def digest_of(z: list) -> str:
+    return hashlib.sha256(repr(z).encode()).hexdigest()
+
+
 class Handler(RecorderHandler):
     """Acts as a swarm of one member, without quantisation."""
 
@@ -56,10 +61,15 @@ class Handler(RecorderHandler):
         if server.z is None:
             return self.respond(404, {"code": "model",
                                       "message": "no global model yet"})
+        models = {digest_of(z): z for z in (*server.past, server.z)}
+        if "/history?limit=" in self.path:
+            newest = list(models)[-int(self.path.partition("=")[2]):]
+            return self.respond(200, {"models": [{"digest": each} for each in newest]})
+        z = models.get(self.path.partition("digest=")[2], server.z)
         self.respond_with_model({
             "swarm": "s", "step": 3, "round": 3, "members": 1, "contributors": [1],
-            "digest": "ab" * 32, "error": None, "converged": False, "estimate": False,
-            "certified": True, "coefficients": server.z})
+            "digest": digest_of(z), "error": None, "converged": False,
+            "estimate": False, "certified": True, "coefficients": z})
 
     def do_POST(self) -> None:
         body = self.read_submission()
@@ -124,7 +134,7 @@ def serve(initial: dict) -> dict:
         "gain": GAIN / 256, "initial": reference.digest(describe(initial)),
         "fraction_bits": BITS}
     server.z = [(-5) ** k for k in range(K)]
-    server.posts, server.lag = [], 0
+    server.posts, server.past, server.lag = [], [], 0
     np.savez(WORK / "initial.npz", **initial)
     return initial
 
@@ -167,16 +177,18 @@ def check_step(initial: dict, save_initial=np.savez, save_trained=np.savez) -> N
     assert bits(base) == bits(rebuild(initial, initial)) == bits(client.start(initial))
     trained = train(base)
     save_trained(WORK / "trained.npz", **trained)
+    server.past.append(server.z)
     server.z = advanced = [z + 1000 for z in server.z]  # while the member trains
     assert json.loads(command(AVERAGE + " --json --error 0.5"))["step"] == 3
     change = server.projection.project(flatten(base), flatten(trained))
     assert server.posts == [{"initial": server.policy["initial"], "error": 0.5,
+                             "parent": digest_of(server.past[0]),
                              "change": [c / 2**BITS for c in change]}] and any(change)
     assert bits(load()) == bits(rebuild(initial, trained))
     assert list(load()) == list(load("trained.npz"))
     server.z = advanced
     assert bits(client.average(trained, 0.5)) == bits(load())
-    assert server.posts[1] == {**server.posts[0], "parent": "ab" * 32}
+    assert server.posts[1] == server.posts[0]
 
 
 def every_file_layout_gives_the_reference_bits() -> None:
@@ -207,6 +219,18 @@ def model_waits_until_the_recorder_is_current() -> None:
     command(FETCH, 0, "initial model")
     assert bits(load()) == bits(initial)
     assert json.loads(command(FETCH + " --json")) == {"step": None}
+
+
+def the_base_must_be_a_recent_model() -> None:
+    serve(small_model())
+    command(FETCH)
+    np.savez(WORK / "trained.npz", **train(load()))
+    first = server.z
+    words = AVERAGE.replace("-o out", "--force -o other")
+    for age in 7, 8:
+        *server.past, server.z = ([z + 999 * i for z in first] for i in range(age + 1))
+        command(words, *((DATA, "recent global model") if age == 8 else ()))
+    assert [post["parent"] for post in server.posts] == [digest_of(first)]
 
 
 def pipes_carry_models() -> None:
@@ -341,6 +365,7 @@ def recorders_train_a_million_weights() -> None:
 
 CASES = (every_file_layout_gives_the_reference_bits, every_float16_is_rounded_once,
          a_saved_list_keeps_its_order, model_waits_until_the_recorder_is_current,
+         the_base_must_be_a_recent_model,
          pipes_carry_models, bad_files_submit_and_overwrite_nothing,
          wrong_usage_names_the_remedy, malformed_responses_are_refused,
          recorders_train_a_million_weights)

@@ -4,8 +4,10 @@
 Usage: test_swarm_create.py BUILD [long | CASE...]. Prints TAP.
 """
 
+import hashlib
 import json
 import random
+import struct
 import sys
 import time
 from contextlib import contextmanager
@@ -13,11 +15,32 @@ from contextlib import contextmanager
 import numpy as np
 from committee_swarm import POLICY, CommitteeSwarm
 from harness import BUILD, NAMES, swarm_directory, tap
+from scripted_recorder import BINARY
 from stepped_swarm import DAY_S, UNITS_BYTES, SteppedSwarm
 from test_operations import install
 from vector_swarm import MODEL
 
 STEPS_MAX = 24  # to recover, while silent seats are tried in every fourth step
+
+
+def pack_model(values):
+    """Returns the model of spec/exact_steps.md 2 for one array of float32."""
+    layout = b"qres arrays 1Tf\4\1" + struct.pack("<Q", len(values))
+    return (hashlib.blake2b(layout, digest_size=32).digest()
+            + struct.pack("<6I", 0, 0, len(values), 0, 0, 0)
+            + np.asarray(values, "<f4").tobytes())
+
+
+def submit_model(swarm, number, policy):
+    """Submits incompressible weights that depend on the member's newest model."""
+    parent = swarm.request(number, MODEL)[1].get("digest")
+    draws = np.random.default_rng(int(parent or "0", 16))
+    signs = draws.choice([-1, 1], policy["weights"])
+    head = json.dumps({"initial": policy["initial"], "parent": parent or "0" * 64})
+    body = (struct.pack("<I", len(head)) + head.encode()
+            + pack_model(signs * 2 ** draws.uniform(-100, 10, policy["weights"]))
+            + (b"" if parent else pack_model(0 * signs)))
+    return swarm.request(number, f"{MODEL}?timeout=0", body, **{"Content-Type": BINARY})
 
 
 class CreatedSwarm(SteppedSwarm):
@@ -34,7 +57,10 @@ class CreatedSwarm(SteppedSwarm):
         body = json.dumps({"change": change, "initial": policy["initial"]})
         for _ in range(STEPS_MAX):
             for number in numbers:
-                self.request(number, f"{MODEL}?timeout=0", body)
+                if policy["projection"] == "arrays":
+                    submit_model(self, number, policy)
+                else:
+                    self.request(number, f"{MODEL}?timeout=0", body)
             self.settle(self.controls)
             self.advance(self.now_s + self.round_s)
             model, *others = (self.request(number, MODEL)[1] for number in numbers)
@@ -134,6 +160,7 @@ def other_members_need_no_open_port(directory):
             *options,
             *save_model(directory, 1),
             f"--always-on={seats}",
+            "--bits=8",
         ) as swarm:
             swarm.network.faults = swarm.network.faults._replace(reachable=seats)
             swarm.start_all()
@@ -160,7 +187,7 @@ def separated_groups_meet_at_their_contacts(directory):
 
 def short_steps_work_after_years(directory):
     with RealTimeSwarm(
-        BUILD, directory, 2, *save_model(directory, 1), "--round", "0.2"
+        BUILD, directory, 2, *save_model(directory, 1), "--round", "0.2", "--bits=8"
     ) as swarm:
         for applied, years in enumerate((0, 1, 19), 1):
             now = int(time.time())

@@ -26,7 +26,7 @@ TWO_STEPS = """
 ENDLESS = ["sh", "-c", """
     sleep 600 & (setsid sleep 600 &)
     cp "$QRES_INITIAL" $QRES_MEMBER.npz
-    while qres swarm average "$QRES_INITIAL" -q --model "$QRES_INITIAL" \
+    while cat "$QRES_INITIAL" | qres swarm average -q --model "$QRES_INITIAL" \
             --base $QRES_MEMBER.npz -o $QRES_MEMBER.npz; do
         echo trained
         [ ! -e fail-$QRES_MEMBER ] || exit 7
@@ -89,12 +89,12 @@ def progress_has_metrics_and_the_last_figures_of_quick_steps(trial: Trial) -> No
 
 
 def weights_of_unequal_size_are_averaged_precisely(trial: Trial) -> None:
-    trial.create(2, "--range", "1e6")
+    trial.create(2)
     trial.run(trial.script("""
         swarm, mean = qres.Swarm(), np.array([1.5e5, -900, 7, 0.5])
         swarm.join()
         model = swarm.average({"w": mean * (0.5 + member)})
-        assert np.allclose(model["w"], mean, rtol=0, atol=0.05), model
+        assert np.array_equal(model["w"], mean), model
     """))
 
 
@@ -149,7 +149,8 @@ def shell_loops_receive_the_final_model(trial: Trial) -> None:
     trial.run(["sh", "-ec", """
         qres swarm model --model "$QRES_INITIAL" -o $QRES_MEMBER.npz
         for step in $(seq $((1 + 2 * QRES_MEMBER))); do
-            qres swarm average "$QRES_INITIAL" --model "$QRES_INITIAL" \
+            cp "$QRES_INITIAL" trained$QRES_MEMBER.npz
+            qres swarm average trained$QRES_MEMBER.npz --model "$QRES_INITIAL" \
                 --base $QRES_MEMBER.npz -o $QRES_MEMBER.npz
         done"""])
     assert trial.errors.count("[1] global model of step") == 3

@@ -101,7 +101,7 @@ def overtaken_member_receives_the_final_model(clients: list[qres.Swarm]) -> None
             list(pool.map(train, clients[:2], [1, 1]))
         model = slow.average({"w": model["w"] + 50})
     assert slow.last.digest == clients[0].last.digest
-    assert np.allclose(model["w"], 1, atol=0.02), model
+    assert (model["w"] == 1).all(), model
 
 
 def misuse_is_refused(clients: list[qres.Swarm]) -> None:
