@@ -260,7 +260,7 @@ static enum exit_code read_groups(struct swarm_facts *facts,
     return EXIT_CODE_DONE;
 }
 
-/* With masks, the range scales the lanes. Otherwise it limits a change's norm. */
+/* The range scales the lanes of masks, or else limits a change's norm. */
 static enum exit_code read_range(struct qres_training *training, bool is_exact,
                                  const struct options *options) {
     double min = options->masked ? 1 / CREATE_LANE_RANGE_MAX : 1;

@@ -295,7 +295,7 @@ static bool parse_coefficients(struct exchange *job) {
     return item == NULL && found == job->units.count;
 }
 
-/* Sets the shared arrays of `model` to those in the response, or the initial. */
+/* Sets the shared arrays to the model in the response, or the initial one. */
 static enum exit_code rebuild_model(struct exchange *job,
                                     struct model_file *model, bool has_model) {
     const struct http_response *response = &job->client->response;

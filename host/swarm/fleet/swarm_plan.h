@@ -34,9 +34,10 @@ bool swarm_plan_is_exact(const struct swarm_founding *founding,
 
 /*
  * Sets the size, the step and the training parameters of `founding`, whose
- * training.weights, training.projection, packed_size and privacy must be set. The policy is extended unless it is
- * for microcontrollers or class sums. Returns 0, or QRES_E_RANGE if daily_bytes
- * is too small; `founding` is then the last plan that exceeded it.
+ * training.weights, training.projection, packed_size and privacy must be set.
+ * The policy is extended unless it is for microcontrollers or class sums.
+ * Returns 0, or QRES_E_RANGE if daily_bytes is too small; `founding` is then
+ * the last plan that exceeded it.
  */
 QRES_MUST_CHECK int swarm_plan(struct swarm_founding *founding,
                                const struct swarm_facts *facts);
