@@ -22,8 +22,18 @@
 #define LIVE_BODY_MAX  ((size_t)512 << 10)
 #define TAKEN_SIZE_MAX ((size_t)32 << 20)
 
+void http_grant_body(struct http_exchange *exchange, size_t size) {
+    exchange->flags.granted_size = size;
+}
+
+static size_t write_size_max(const struct http_exchange *exchange) {
+    return exchange->flags.granted_size != 0
+               ? exchange->flags.granted_size
+               : exchange->server->config.body_max;
+}
+
 static size_t size_max(const struct http_exchange *exchange) {
-    size_t limit = exchange->server->config.body_max;
+    size_t limit = write_size_max(exchange);
 
     return exchange->flags.is_write || limit < HTTP_READ_BODY_MAX
                ? limit
@@ -31,17 +41,21 @@ static size_t size_max(const struct http_exchange *exchange) {
 }
 
 static bool refuse_size(struct http_exchange *exchange) {
+    const char *remedy = "only a write may be larger, so check the path";
     char message[160];
 
+    if (exchange->flags.granted_size != 0) {
+        remedy = "check that it is meant for this recorder";
+    } else if (size_max(exchange) == exchange->server->config.body_max) {
+        remedy = "split it into several requests, or raise max-body";
+    }
     (void)snprintf(message, sizeof message,
                    "the request body exceeds %zu bytes%s; %s",
                    size_max(exchange),
                    exchange->body.gzip != NULL || exchange->body.is_snappy
                        ? " after decompression"
                        : "",
-                   size_max(exchange) == exchange->server->config.body_max
-                       ? "split it into several requests, or raise max-body"
-                       : "only a write may be larger, so check the path");
+                   remedy);
     http_refuse(exchange, 413, "too-large", message);
     return false;
 }
@@ -64,7 +78,9 @@ static bool refuse_gzip(struct http_exchange *exchange, const char *problem) {
 
 /* Writes have their own memory. */
 static size_t *memory_of(struct http_exchange *exchange) {
-    return &exchange->server->body_memory[exchange->flags.is_write];
+    return &exchange->server->body_memory[exchange->flags.granted_size != 0
+                                              ? 2
+                                              : exchange->flags.is_write];
 }
 
 static bool can_wait(const struct http_exchange *exchange) {
@@ -87,7 +103,7 @@ bool http_body_waits(struct http_exchange *exchange) {
     /* Equal bodies must not grow in step, so the one that is running wins. */
     for (const struct http_exchange *each = server->exchanges;
          each != NULL && used > limit; each = each->next) {
-        if (each->flags.is_write &&
+        if (each->flags.is_write && each->flags.granted_size == 0 &&
             each->body.charged + !each->body.is_waiting > largest->charged &&
             each != exchange) {
             largest = &each->body;
@@ -112,7 +128,7 @@ static void wake_bodies(struct http_server *server, size_t freed_size) {
 
 /* Refuses the request unless all bodies of its class may grow by `size`. */
 static bool has_room(struct http_exchange *exchange, size_t size) {
-    size_t limit = 2 * exchange->server->config.body_max;
+    size_t limit = 2 * write_size_max(exchange);
 
     limit = http_share(exchange, limit > MEMORY_MIN ? limit : MEMORY_MIN);
     if (size <= limit && *memory_of(exchange) <= limit - size) {

@@ -69,6 +69,7 @@ struct http_flags {
     bool has_unread_body; /* a response now must be the last */
     bool is_admitted;     /* counted in the server's `active` */
     bool is_write;
+    size_t granted_size; /* see http_grant_body() */
     bool is_upgrade;
     bool can_defer;  /* it is neither a write nor a health check */
     uint64_t ticket; /* its place among the deferred requests; 0: not one */
@@ -140,7 +141,7 @@ struct http_server {
     char machine[256];
     struct qres_buffer spare_body; /* kept until the next tick */
     size_t taken_size;             /* by http_take_body() */
-    size_t body_memory[2];         /* by `is_write` */
+    size_t body_memory[3];         /* of reads, writes and granted bodies */
     struct http_bucket admitted[HTTP_CLASS_COUNT][HTTP_TOKEN_COUNT];
     struct http_bucket rejected;
     struct event events[EVENTS_KEPT];

@@ -208,6 +208,8 @@ void http_return_body(struct http_exchange *exchange, struct qres_buffer *body);
 /* The answer comes later. */
 void http_wait(struct http_exchange *exchange,
                const struct http_worker *worker);
+/* In `screen`: this write has its own limit and memory instead of body_max. */
+void http_grant_body(struct http_exchange *exchange, size_t size);
 /* Keeps the connection open for an answer that takes up to `seconds`. */
 void http_extend_timeout(struct http_exchange *exchange, unsigned seconds);
 /* In pieces of any number and size: begin, send, end. */

@@ -13,8 +13,10 @@
 #include "base64.h"
 #include "base_collections.h"
 #include "base_json.h"
+#include "model_layout.h"
 #include "qres/bits.h"
 #include "qres/fix.h"
+#include "qres/hash.h"
 
 #define NUMBER_SIZE_MAX 400 /* "%f" prints up to 317 characters */
 #define QUOTED_MAX      24  /* bytes of the input that a message repeats */
@@ -39,7 +41,7 @@ static bool read_number(struct json_token token, double *value) {
 }
 
 static void append_weight(struct model_request *request, double value) {
-    if (request->count < request->capacity) {
+    if (request->count < request->capacity && !request->has_arrays) {
         request->weights[request->count] = value;
     }
     request->count++;
@@ -417,10 +419,35 @@ static int read_binary_values(struct model_request *request,
     return QRES_OK;
 }
 
+/* Only a change has a trained model. The initial one may follow. */
+static int read_models(struct model_request *request, struct qres_cell values,
+                       struct fault *fault) {
+    struct model_layout layout;
+    size_t size;
+
+    request->base = values;
+    if (request->kind != QRES_SUBMIT_CHANGE) {
+        return QRES_OK;
+    }
+    if (!model_layout_read(&layout, values.text, values.size,
+                           (uint32_t)request->capacity)) {
+        return fault_set(fault, QRES_E_DATA,
+                         "%zu bytes follow the JSON object: expected a model "
+                         "of %zu weights with its header",
+                         values.size, request->capacity);
+    }
+    size = model_layout_offset(&layout, VALUE_TYPE_COUNT);
+    request->trained = (struct qres_cell){values.text, size};
+    request->base = (struct qres_cell){values.text + size, values.size - size};
+    request->checksum = qres_crc32c(0, values.text, size);
+    return QRES_OK;
+}
+
 static int read_binary(struct model_request *request, const uint8_t *body,
                        size_t size, struct fault *fault) {
     size_t length = size < 4 ? 0 : qres_load32(body);
     bool has_values = false;
+    struct qres_cell values;
 
     if (length == 0 || length > size - 4) {
         return fault_set(fault, QRES_E_DATA,
@@ -435,9 +462,9 @@ static int read_binary(struct model_request *request, const uint8_t *body,
                          "remove them from the object");
     }
     request->is_change = true;
-    return read_binary_values(
-        request, (struct qres_cell){body + 4 + length, size - 4 - length},
-        fault);
+    values = (struct qres_cell){body + 4 + length, size - 4 - length};
+    return request->has_arrays ? read_models(request, values, fault)
+                               : read_binary_values(request, values, fault);
 }
 
 int model_request_parse(struct model_request *request, const void *body,
@@ -449,6 +476,7 @@ int model_request_parse(struct model_request *request, const void *body,
                                       .fraction_bits = request->fraction_bits,
                                       .is_binary = request->is_binary,
                                       .is_exact = request->is_exact,
+                                      .has_arrays = request->has_arrays,
                                       .error = NAN,
                                       .loss = NAN};
     RETURN_IF_ERROR(request->is_binary

@@ -135,8 +135,12 @@ struct model_request {
     enum qres_submission_kind kind;
     struct qres_metric metrics[QRES_METRICS_MAX];
     uint32_t metric_count; /* in the body; only the first ones are stored */
-    bool is_binary; /* set by the caller: the body has the type HTTP_MODEL */
-    bool is_exact;  /* the same: its values are binary64 instead of units */
+    bool is_binary;  /* set by the caller: the body has the type HTTP_MODEL */
+    bool is_exact;   /* the same: its values are binary64 instead of units */
+    bool has_arrays; /* the same: they are models (spec/exact_steps.md 2) */
+    struct qres_cell trained; /* in the body, and then without its bytes */
+    struct qres_cell base;    /* the same; it may be empty */
+    uint32_t checksum;        /* of `trained` */
     bool has_initial;
     bool has_parent;
     bool is_change;    /* `weights` holds a change, or nothing */
@@ -461,6 +465,8 @@ void web_refuse_built_in(struct http_exchange *exchange);
 web_page web_post_model_start;
 web_page web_post_model_trainer;
 web_page web_post_model;
+/* Lets the body of that request hold the models of an exact swarm. */
+void web_grant_submission(struct web *web, struct http_exchange *exchange);
 void web_free_submission(struct web *web);
 
 /* web_dashboard.c */

@@ -322,6 +322,9 @@ static bool screen_request(void *context, const struct http_request *request,
                     "POST requests are disabled by the http-read-only setting");
         return false;
     }
+    if (route != NULL && route->page == web_post_model) {
+        web_grant_submission(context, exchange);
+    }
     /* Where the size is not the real mistake, 413 would mislead. */
     if (*kind == HTTP_WRITE || request->body_size <= HTTP_READ_BODY_MAX ||
         request->body_size > settings->max_body ||

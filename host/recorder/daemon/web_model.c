@@ -228,7 +228,24 @@ bool web_has_projection(const struct swarm_info *info) {
            info->training->projection != QRES_PROJECTION_NONE;
 }
 
+static void write_precision(const struct qres_training *training,
+                            struct json *json) {
+    bool is_exact = qres_training_has_payloads(training);
+    bool has_lanes = is_exact && qres_training_has_groups(training);
+
+    json_exact(json, "gain", is_exact ? 1 : training->gain / 256.0);
+    json_count(json, "fraction_bits", training->fraction_bits);
+    json_count(json, "bits", has_lanes ? 64 : training->change_bits);
+    if (has_lanes) {
+        json_exact(json, "range",
+                   ldexp(1, 62 - qres_training_lane_bits(training)));
+        json_exact(json, "resolution",
+                   ldexp(1, -qres_training_lane_bits(training)));
+    }
+}
+
 static void write_policy(const struct swarm_info *info, struct json *json) {
+    static const char *const projections[] = {"none", "fixed", "arrays"};
     const struct qres_training gossip = {.weights = info->length,
                                          .gain = 256,
                                          .fraction_bits = 16,
@@ -241,16 +258,14 @@ static void write_policy(const struct swarm_info *info, struct json *json) {
     json_text(json, "protocol", is_committee ? "committee" : "gossip");
     json_count(json, "weights", training->weights);
     json_count(json, "coefficients", info->length);
-    json_text(json, "projection", web_has_projection(info) ? "fixed" : "none");
+    json_text(json, "projection", projections[training->projection]);
     json_hex(json, "seed", training->seed, sizeof training->seed);
     json_hex(json, "initial", training->initial, sizeof training->initial);
-    json_exact(json, "gain", training->gain / 256.0);
     json_exact(json, "momentum", training->momentum / 256.0);
     json_exact(json, "norm",
                is_committee ? ldexp(training->norm, -training->fraction_bits)
                             : info->norm);
-    json_count(json, "fraction_bits", training->fraction_bits);
-    json_count(json, "bits", training->change_bits);
+    write_precision(training, json);
     json_bool(json, "masked", training->is_masked || info->group != NULL);
     json_bool(json, "transition_proofs", info->binds_parent);
     json_bool(json, "carries_loss", info->carries_loss);

@@ -12,6 +12,7 @@
 #include "base_json.h"
 #include "base_os.h"
 #include "hook.h"
+#include "model_layout.h"
 #include "protocol_http.h"
 #include "recorder_node.h"
 #include "recorder_daemon_private.h"
@@ -21,15 +22,13 @@
 #define TIMEOUT_STEPS     8  /* the default, but at least: */
 #define TIMEOUT_DEFAULT_S 60.0
 #define TIMEOUT_MAX_S     1e8
-#define LARGE_LENGTH      4096 /* copies would be mapped and cleared */
+#define LARGE_LENGTH      4096  /* copies would be mapped and cleared */
+#define OBJECT_SIZE_MAX   65536 /* of the JSON in a binary body */
 #define LEASES_MAX        8
 #define LEASE_MS          10000 /* that the node grants for state=working */
 #define RENEWAL_MS        2000  /* of the lease of an attached client */
 #define REATTACH_MS       6000  /* allowed after a proxy has cut the request */
 
-#define UNPROTECTED_NOTICE                                                     \
-    "abstentions left a step with too few changes to outvote a malicious "     \
-    "member; --untrusted requires 3, 5 or 7 to tolerate 1, 2 or 3"
 #define ENDED_MESSAGE "training has ended, so no further change is accepted"
 
 /* The query of a POST. */
@@ -353,10 +352,6 @@ static bool format_result(const struct web *web) {
             : !membership_model(membership, SWARM_VIEW_GLOBAL, &model)) {
         return false;
     }
-    if (!is_evaluation && model.abstained != 0 && model.members != 0 &&
-        model.members <= 2u * model.training->faults) {
-        set_notice(submission, UNPROTECTED_NOTICE, model.swarm);
-    }
     free(out->text);
     if (!web_open_model_text(out)) {
         return true;
@@ -416,9 +411,25 @@ static void on_model(void *context, unsigned events) {
     }
 }
 
+static bool has_arrays(const struct swarm_info *info) {
+    return info->training != NULL && qres_training_has_payloads(info->training);
+}
+
+void web_grant_submission(struct web *web, struct http_exchange *exchange) {
+    struct swarm_info info;
+
+    if (membership_describe(web->config.status->membership, &info) &&
+        has_arrays(&info)) {
+        http_grant_body(exchange,
+                        OBJECT_SIZE_MAX +
+                            2 * (MODEL_HEADER_SIZE + 8 * (size_t)info.length));
+    }
+}
+
 /* Returns false if memory runs out. */
-static bool prepare_submission(struct web *web, size_t length) {
+static bool prepare_submission(struct web *web, const struct swarm_info *info) {
     struct web_submission *submission = web->submission;
+    size_t length = has_arrays(info) ? 0 : info->length;
 
     if (submission == NULL) {
         submission = calloc(1, sizeof *submission);
@@ -431,7 +442,7 @@ static bool prepare_submission(struct web *web, size_t length) {
                                    .on_withdrawal = on_withdrawal,
                                    .context = web};
         web->submission = submission;
-        if (length >= LARGE_LENGTH) {
+        if (info->length >= LARGE_LENGTH) {
             heap_retain();
         }
     }
@@ -520,6 +531,16 @@ static bool check_model(const struct model_request *body,
     if (!web_has_projection(info)) {
         return true;
     }
+    if (has_arrays(info) && body->kind == QRES_SUBMIT_CHANGE &&
+        (!body->is_binary || !body->has_initial || !body->has_parent)) {
+        http_refuse(
+            exchange, 400, "body",
+            "this swarm averages arrays exactly: expected a binary body "
+            "with \"initial\", \"parent\" and the trained model; use "
+            "`qres swarm average --model INITIAL.npz` or Swarm.start() "
+            "in Python, from QRES 0.8 or later");
+        return false;
+    }
     if (!body->is_change || !body->has_initial) {
         http_refuse(exchange, 400, "body",
                     "this swarm trains through a projection: expected "
@@ -534,7 +555,7 @@ static bool check_model(const struct model_request *body,
     (void)snprintf(message, sizeof message,
                    "the initial weights differ from those of the swarm: their "
                    "digest begins with %s, expected %s; start from the file "
-                   "that was given to `qres swarm init --model`",
+                   "with which the swarm was created",
                    HEX_TEXT(body->initial, 8),
                    HEX_TEXT(info->training->initial, 8));
     http_refuse(exchange, 409, "initial", message);
@@ -548,6 +569,8 @@ static bool pass_to_node(struct web *web, const struct model_request *body,
     const struct model_submission submission = {
         .values = body->weights,
         .count = body->count,
+        .trained = body->trained,
+        .base = body->base,
         .error = body->error,
         .is_change = body->is_change,
         .is_block_sum = body->is_block_sum,
@@ -569,6 +592,10 @@ static bool pass_to_node(struct web *web, const struct model_request *body,
         http_refuse(exchange, 409, "consumed", fault.reason);
     } else if (result == QRES_E_VERSION) {
         http_refuse(exchange, 409, "parent", fault.reason);
+    } else if (result == QRES_E_IO || result == QRES_E_MEMORY) {
+        http_refuse(exchange, 409, "storage", fault.reason);
+    } else if (result == QRES_E_ARG && body->has_arrays) {
+        http_refuse(exchange, 400, "body", fault.reason);
     } else if (result != QRES_OK) {
         http_refuse(exchange, 400, result == QRES_E_RANGE ? "norm" : "length",
                     fault.reason);
@@ -629,6 +656,9 @@ static bool is_same_request(const struct model_request *open,
          memcmp(body->parent, open->parent, sizeof body->parent) != 0)) {
         return false;
     }
+    if (body->kind == QRES_SUBMIT_CHANGE && body->has_arrays) {
+        return body->checksum == open->checksum;
+    }
     if (body->kind == QRES_SUBMIT_CHANGE) {
         /* Comparing two sums would reveal whether a block was added. */
         return body->is_block_sum ||
@@ -656,7 +686,8 @@ static bool submit(const struct web_call *call,
     if (is_same && is_binary == submission->is_binary) {
         return true;
     }
-    if ((body->count == info->length || body->kind != QRES_SUBMIT_CHANGE) &&
+    if ((body->count == info->length || body->has_arrays ||
+         body->kind != QRES_SUBMIT_CHANGE) &&
         submission->waiters != NULL) {
         http_refuse(call->exchange, 409, "busy",
                     is_same ? "another client is waiting for this submission "
@@ -680,6 +711,7 @@ static bool submit(const struct web_call *call,
     submission->weights = submission->parsed;
     submission->parsed = spare;
     submission->request = *body;
+    submission->request.trained.text = submission->request.base.text = NULL;
     submission->is_binary = is_binary;
     set_notice(submission, find_ignored_field(body, info), info->name);
     submission->is_open = true;
@@ -700,6 +732,7 @@ static void accept_submission(const struct web_call *call,
         .capacity = info->length,
         .fraction_bits = training != NULL ? training->fraction_bits : 0,
         .is_binary = strcmp(request->type, HTTP_MODEL) == 0,
+        .has_arrays = has_arrays(info),
         .is_exact =
             training != NULL && training->change_bits == QRES_EXACT_BITS};
     struct fault fault = {0};
@@ -745,7 +778,7 @@ void web_post_model(const struct web_call *call) {
         http_refuse(call->exchange, 400, "query",
                     "invalid query: expected timeout=SECONDS, from 0 to "
                     "100000000, or last_step=NUMBER");
-    } else if (!prepare_submission(call->web, info.length)) {
+    } else if (!prepare_submission(call->web, &info)) {
         http_refuse(call->exchange, 503, "memory", "out of memory");
     } else {
         accept_submission(call, &info, &limits);
@@ -825,7 +858,7 @@ void web_post_model_trainer(const struct web_call *call) {
                     "client=NUMBER");
         return;
     }
-    if (!prepare_submission(call->web, info.length)) {
+    if (!prepare_submission(call->web, &info)) {
         http_refuse(call->exchange, 503, "memory", "out of memory");
         return;
     }

@@ -15,6 +15,7 @@
 #include "host_member.h"
 #include "internal/committee_progress.h"
 #include "link_udp.h"
+#include "payload_store.h"
 #include "qres/committee.h"
 #include "recorder_node_private.h"
 #include "wall_clock.h"
@@ -24,6 +25,12 @@
 
 static struct qres_committee *core_of(const struct committee_host *committee) {
     return member_committee(committee->node->member);
+}
+
+/* Returns NULL unless the policy is exact. */
+static struct payload_store *
+payloads_of(const struct committee_host *committee) {
+    return member_payloads(committee->node->member);
 }
 
 /* If so, a change cannot be made again, so it is never withdrawn. */
@@ -41,19 +48,6 @@ static bool awaits_single_step(const struct committee_host *committee) {
 static bool is_pending(const struct committee_host *committee) {
     return committee->stage != SUBMISSION_NONE &&
            committee->stage != SUBMISSION_INCLUDED;
-}
-
-/* Unlike committee_host_read(), this returns an evaluation as it is. */
-static bool read_result(const struct committee_host *committee,
-                        struct swarm_model *result) {
-    const struct node_host *host = committee->node;
-
-    if (!member_read_model(core_of(committee), &host->policy,
-                           &host->file.training, result)) {
-        return false;
-    }
-    result->swarm = host->file.name;
-    return true;
 }
 
 /* ---- submissions -------------------------------------------------------- */
@@ -95,12 +89,27 @@ static uint32_t find_sent_height(const struct committee_host *committee) {
 
     return qres_training_has_groups(&committee->node->file.training) &&
                    committee->sent_height != 0 && committee->has_parent &&
-                   read_result(committee, &model) && !model.is_evaluation &&
+                   committee_host_read_result(committee, &model) &&
+                   !model.is_evaluation &&
                    memcmp(committee->parent, model.digest,
                           sizeof model.digest) == 0 &&
                    model.step + 2 > committee->sent_height
                ? (uint32_t)model.step + 2
                : committee->sent_height;
+}
+
+static int offer_payload(struct committee_host *committee,
+                         const struct qres_committee_submission *submission,
+                         const struct qres_committee_extension *extension) {
+    const int32_t *noised =
+        submission_is_protected(committee) ? submission->change : NULL;
+    struct payload_submission payload = {0};
+
+    if (committee->kind == QRES_SUBMIT_CHANGE) {
+        RETURN_IF_ERROR(submission_spool(committee, noised, &payload));
+    }
+    return qres_committee_offer_payload(core_of(committee), submission,
+                                        extension, &payload);
 }
 
 static int offer_change(struct committee_host *committee,
@@ -126,6 +135,9 @@ static int offer_change(struct committee_host *committee,
     if (committee->kind != QRES_SUBMIT_CHANGE ||
         submission_is_protected(committee)) {
         extension.change = NULL;
+    }
+    if (payloads_of(committee) != NULL) {
+        return offer_payload(committee, &submission, &extension);
     }
     return qres_policy_is_extended(&committee->node->policy)
                ? qres_committee_offer_extended(core_of(committee), &submission,
@@ -205,11 +217,27 @@ static void fail_spent(struct committee_host *committee) {
         "model could reveal it; train again from the current model");
 }
 
+static void fail_offer(struct committee_host *committee) {
+    if (committee->refusal.result != QRES_OK) {
+        stop_sending(committee);
+        fail_submission(committee, "weights", committee->refusal.reason);
+    } else if (qres_training_has_groups(&committee->node->file.training)) {
+        fail_spent(committee);
+    }
+}
+
 /* Every submission takes exactly one of these three paths. */
 static void route_change(struct committee_host *committee) {
     struct node_host *host = committee->node;
 
-    if (committee->kind == QRES_SUBMIT_CHANGE) {
+    /* Under an exact policy, only noise requires units. */
+    if (committee->kind == QRES_SUBMIT_CHANGE &&
+        (payloads_of(committee) == NULL || host->blurring.is_on)) {
+        if (payloads_of(committee) != NULL &&
+            submission_subtract(committee) != QRES_OK) {
+            fail_offer(committee);
+            return;
+        }
         submission_convert(committee);
     }
     committee->stage = SUBMISSION_PROTECTING;
@@ -223,8 +251,8 @@ static void route_change(struct committee_host *committee) {
         add_noise(committee);
     } else if (offer_change(committee, committee->change) == QRES_OK) {
         committee->stage = SUBMISSION_RELEASED;
-    } else if (qres_training_has_groups(&host->file.training)) {
-        fail_spent(committee);
+    } else {
+        fail_offer(committee);
     }
     node_host_schedule(host);
 }
@@ -258,7 +286,8 @@ static bool can_route_early(const struct committee_host *committee) {
     bool requires_parent =
         committee->kind == QRES_SUBMIT_EVALUATION ||
         (committee->has_parent &&
-         qres_training_has_groups(&committee->node->file.training));
+         (payloads_of(committee) != NULL ||
+          qres_training_has_groups(&committee->node->file.training)));
     uint8_t newest[QRES_BLAKE3_SIZE];
 
     (void)committee_host_digest(committee, newest);
@@ -293,7 +322,7 @@ static void begin_record(struct committee_host *committee,
     qres_committee_get_status(core_of(committee), &status);
     record.first_step = status.step;
     memcpy(record.fingerprint, fingerprint, sizeof record.fingerprint);
-    if (read_result(committee, &model)) {
+    if (committee_host_read_result(committee, &model)) {
         submission_record_settle(&record, &model, OUTCOME_OPEN);
     }
     submission_store_begin(&committee->store, &record);
@@ -311,7 +340,7 @@ static void replace_lost_record(struct committee_host *committee,
     struct swarm_model model;
 
     memcpy(record.fingerprint, fingerprint, sizeof record.fingerprint);
-    if (read_result(committee, &model)) {
+    if (committee_host_read_result(committee, &model)) {
         bool is_parent = parent != NULL && !model.training->is_masked &&
                          memcmp(parent, model.digest, sizeof model.digest) == 0;
 
@@ -338,7 +367,9 @@ static void hold_submission(struct committee_host *committee,
     for (uint32_t i = 0; i < submission->metric_count; i++) {
         committee->metrics[i] = submission->metrics[i];
     }
-    if (submission->kind == QRES_SUBMIT_CHANGE) {
+    committee->trained = submission->trained;
+    committee->refusal = (struct fault){0};
+    if (submission->kind == QRES_SUBMIT_CHANGE && submission->count != 0) {
         memcpy(committee->values, submission->values, size);
     } else if (submission->kind == QRES_SUBMIT_ABSTENTION &&
                submission_is_protected(committee)) {
@@ -359,6 +390,41 @@ static void hold_submission(struct committee_host *committee,
         committee->node->blurring.mode == BLURRING_SHARED;
     committee->abandoned_us = 0;
     committee->stage = SUBMISSION_HELD;
+}
+
+/* A trained model outlives its request only until it can be routed. */
+static int keep_trained(struct committee_host *committee, struct fault *fault) {
+    const struct qres_cell trained = committee->trained;
+    bool is_needed = trained.size != 0 && is_pending(committee) &&
+                     committee->stage != SUBMISSION_RELEASED;
+
+    if (is_needed && trained.text == committee->copy) {
+        return QRES_OK;
+    }
+    free(committee->copy);
+    committee->copy = is_needed ? malloc(trained.size) : NULL;
+    committee->trained = (struct qres_cell){0};
+    if (committee->copy != NULL) {
+        committee->trained = (struct qres_cell){
+            memcpy(committee->copy, trained.text, trained.size), trained.size};
+    } else if (is_needed) {
+        stop_sending(committee);
+        committee->stage = SUBMISSION_NONE;
+        return fault_memory(fault);
+    }
+    return QRES_OK;
+}
+
+static int report_failure(const struct committee_host *committee,
+                          struct fault *fault) {
+    int result = committee->refusal.result;
+
+    if (result == QRES_OK) {
+        result = committee->store.record.outcome == OUTCOME_EXPIRED
+                     ? QRES_E_END
+                     : QRES_E_STATE;
+    }
+    return fault_set(fault, result, "%s", committee->failure);
 }
 
 int committee_host_submit(struct committee_host *committee,
@@ -392,6 +458,9 @@ int committee_host_submit(struct committee_host *committee,
     if (!is_retry) {
         RETURN_IF_ERROR(submission_check_range(committee, submission, fault));
     }
+    if (submission->base.size != 0) {
+        payload_store_supply(payloads_of(committee), submission->base);
+    }
     hold_submission(committee, submission);
     committee->norm = norm;
     if (committee->store.is_doubtful && !is_retry) {
@@ -402,16 +471,14 @@ int committee_host_submit(struct committee_host *committee,
     committee->is_retry = is_retry;
     committee->sent_height = is_retry ? record->first_step + 1 : 0;
     if (is_retry) {
-        return QRES_OK; /* see advance_retry() */
+        return keep_trained(committee, fault); /* see advance_retry() */
     }
     committee->submissions++;
     begin_record(committee, fingerprint);
     route_if_ready(committee);
+    RETURN_IF_ERROR(keep_trained(committee, fault));
     return committee->stage == SUBMISSION_NONE
-               ? fault_set(fault,
-                           record->outcome == OUTCOME_EXPIRED ? QRES_E_END
-                                                              : QRES_E_STATE,
-                           "%s", committee->failure)
+               ? report_failure(committee, fault)
                : QRES_OK;
 }
 
@@ -429,8 +496,9 @@ static void release_change(struct committee_host *committee,
         single_release_copy(committee->node);
     }
     /* A protected change is within the policy's norm, but it may be spent. */
-    if (offer_change(committee, change) == QRES_E_END) {
-        fail_spent(committee);
+    if (offer_change(committee, change) == QRES_E_END ||
+        committee->refusal.result != QRES_OK) {
+        fail_offer(committee);
     }
     node_host_schedule(committee->node);
 }
@@ -519,7 +587,7 @@ static void advance_retry(struct committee_host *committee) {
     struct submission_record *record = &committee->store.record;
     struct qres_committee_status status;
     struct swarm_model model;
-    bool is_behind = read_result(committee, &model)
+    bool is_behind = committee_host_read_result(committee, &model)
                          ? submission_record_is_ahead(record, &model)
                          : record->checked_height != 0;
 
@@ -706,62 +774,6 @@ static void update_record(struct committee_host *committee,
 
 /* ---- models ------------------------------------------------------------- */
 
-bool committee_host_digest(const struct committee_host *committee,
-                           uint8_t digest[QRES_BLAKE3_SIZE]) {
-    struct qres_committee_status status;
-    struct qres_committee_summary summary;
-
-    qres_committee_get_summary(core_of(committee), &summary);
-    memcpy(digest, summary.digest, QRES_BLAKE3_SIZE);
-    qres_committee_get_status(core_of(committee), &status);
-    return status.is_current;
-}
-
-/* Replaces an evaluation by its model, as far as the history knows that. */
-static void resolve_evaluation(const struct committee_host *committee,
-                               struct swarm_model *model) {
-    const struct swarm_model result = *model;
-    const struct swarm_model *known =
-        model_history_find(&committee->node->history.models, result.digest);
-
-    *model = known != NULL ? *known : swarm_model_infer(&result);
-    model->swarm = result.swarm;
-    model->training = result.training;
-    model->coefficients = result.coefficients;
-}
-
-bool committee_host_read(const struct committee_host *committee,
-                         struct swarm_model *model) {
-    struct swarm_model result;
-
-    if (!read_result(committee, &result) ||
-        (result.is_evaluation && result.applied_steps == 0)) {
-        return false;
-    }
-    *model = result;
-    if (model->is_evaluation) {
-        resolve_evaluation(committee, model);
-    }
-    return true;
-}
-
-bool committee_host_read_evaluated(const struct committee_host *committee,
-                                   struct swarm_model *model) {
-    const struct swarm_model *known =
-        model_history_find(&committee->node->history.models, committee->parent);
-
-    if (known != NULL) {
-        *model = *known;
-    } else if (read_result(committee, model) && model->is_evaluation &&
-               memcmp(model->digest, committee->parent, sizeof model->digest) ==
-                   0) {
-        resolve_evaluation(committee, model);
-    } else {
-        return false;
-    }
-    return model->evaluation.height != 0;
-}
-
 static void take_model(struct committee_host *committee,
                        const struct swarm_model *model,
                        enum submission_outcome outcome) {
@@ -824,6 +836,17 @@ static bool is_charge_due(const struct committee_host *committee) {
     return status.step != committee->routed_step;
 }
 
+static void update_payloads(struct committee_host *committee) {
+    int error = payload_store_take_error(payloads_of(committee));
+
+    (void)keep_trained(committee, &(struct fault){0}); /* it only frees */
+    if (error != 0 && news_is_due(&committee->spool_logged_s, 60)) {
+        news("%s: cannot hold the swarm's changes and models: %s; check the "
+             "free space and memory",
+             committee->node->folder, strerror(error));
+    }
+}
+
 void committee_host_update(struct committee_host *committee) {
     struct swarm_model model;
     unsigned events;
@@ -834,7 +857,7 @@ void committee_host_update(struct committee_host *committee) {
     backdate_record(committee);
     events = member_take_events(committee->node->member);
     if ((events & (QRES_COMMITTEE_MODEL | QRES_COMMITTEE_INCLUDED)) != 0 &&
-        read_result(committee, &model)) {
+        committee_host_read_result(committee, &model)) {
         update_record(committee, &model, events);
         history_host_add(committee->node, &model,
                          (events & QRES_COMMITTEE_FORKED) != 0);
@@ -851,6 +874,9 @@ void committee_host_update(struct committee_host *committee) {
     if (committee->stage == SUBMISSION_HELD || is_charge_due(committee)) {
         route_if_ready(committee);
     }
+    if (payloads_of(committee) != NULL) {
+        update_payloads(committee);
+    }
     stall_report_update(committee->node, events);
 }
 
@@ -861,7 +887,11 @@ bool committee_host_open(struct node_host *host,
     struct committee_host *committee = &host->committee;
     size_t count = qres_training_coefficients(&host->file.training);
     bool is_exact = host->file.training.change_bits == QRES_EXACT_BITS;
+    bool has_payloads = qres_training_has_payloads(&host->file.training);
 
+    if (has_payloads && count > CHANGE_LANES_MAX) {
+        count = 1; /* only noise uses these arrays, and it has that limit */
+    }
     committee->node = host;
     stall_report_open(host);
     committee->expiry_steps = settings->submission_expiry;
@@ -871,7 +901,8 @@ bool committee_host_open(struct node_host *host,
     committee->exact =
         is_exact ? calloc(count, sizeof *committee->exact) : NULL;
     if (committee->values == NULL || committee->change == NULL ||
-        (is_exact && committee->exact == NULL)) {
+        (is_exact && committee->exact == NULL) ||
+        (has_payloads && !member_open_payloads(host->member, host->folder))) {
         news("out of memory");
         return false;
     }
@@ -902,7 +933,8 @@ static void resume_single_step(struct committee_host *committee) {
 void committee_host_start(struct committee_host *committee) {
     struct swarm_model model;
 
-    if (committee->node != NULL && read_result(committee, &model)) {
+    if (committee->node != NULL &&
+        committee_host_read_result(committee, &model)) {
         update_record(committee, &model, 0);
         history_host_add(committee->node, &model, false);
     }
@@ -925,4 +957,5 @@ void committee_host_free(struct committee_host *committee) {
     free(committee->values);
     free(committee->change);
     free(committee->exact);
+    free(committee->copy);
 }

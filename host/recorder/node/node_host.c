@@ -266,7 +266,8 @@ static void is_told(void *context, const struct qres_link_effect *effect) {
             masked_hear(&host->masked, &by_number)) {
             return;
         }
-        if (census_hear(&host->fleet.census, link_udp_now(), &effect->address,
+        if (member_receive_payload(host->member, link_udp_now(), effect) ||
+            census_hear(&host->fleet.census, link_udp_now(), &effect->address,
                         effect->bytes, effect->size)) {
             node_host_schedule(host);
             return;
@@ -451,7 +452,8 @@ static bool open_disk(struct node_host *host, const char *state) {
     if (fault.result != QRES_OK ||
         member_disk_open(&host->disk, folder, &fault) != QRES_OK ||
         (model_host_length(host) != 0 &&
-         member_disk_open_model(&host->disk, folder, &fault) != QRES_OK)) {
+         member_disk_open_model(&host->disk, folder, &host->file.training,
+                                &fault) != QRES_OK)) {
         news("%s: %s", folder, fault.reason);
     }
     host->reputation = path_join(folder, "reputation.json");

@@ -198,6 +198,9 @@ bool membership_describe(struct membership *membership,
 struct model_submission {
     const double *values;
     size_t count;
+    /* Instead, under an exact policy. `base` is the initial model, or empty. */
+    struct qres_cell trained;
+    struct qres_cell base;
     double error;          /* the model's error, 0 or more; NAN if unknown */
     bool is_change;        /* instead of weights; only in a committee swarm */
     bool is_block_sum;     /* one block moves `values` by at most 1 */
@@ -217,8 +220,9 @@ struct model_submission {
  *
  * Returns 0, QRES_E_STATE outside a vector swarm or if privacy forbids it,
  * QRES_E_ARG for a wrong length or a value that is not finite, QRES_E_RANGE
- * for an excessive norm, QRES_E_END if its parent is outdated, or
- * QRES_E_VERSION if that recurs for one model of a swarm with masked groups.
+ * for an excessive norm, QRES_E_END if its parent is outdated, QRES_E_VERSION
+ * if that recurs for one model of a swarm with masked groups, or QRES_E_IO or
+ * QRES_E_MEMORY if a trained model cannot be kept.
  */
 int membership_submit(struct membership *membership,
                       const struct model_submission *submission,

@@ -227,13 +227,20 @@ enum submission_stage {
     SUBMISSION_INCLUDED
 };
 
+struct payload_submission;
+
 struct committee_host {
     const char *failure;    /* why the last submission failed */
     struct node_host *node; /* NULL: this is not a committee swarm */
     double *values;         /* [K] the submission, as the client sent it */
     int32_t *change;        /* [K] the same as a change, in units */
     uint64_t *exact;        /* [K] instead, in binary64; NULL: units are sent */
-    double norm;            /* of `values` in units, if they are a change */
+    /* Under an exact policy, the first two exist only for noise. */
+    struct qres_cell trained; /* until it is routed; in a request or `copy` */
+    uint8_t *copy;
+    struct fault refusal; /* of a trained model, by the payload store */
+    int64_t spool_logged_s;
+    double norm; /* of `values` in units, if they are a change */
     enum qres_submission_kind kind;
     struct qres_metric metrics[QRES_METRICS_MAX];
     uint32_t metric_count;
@@ -312,6 +319,9 @@ bool committee_host_digest(const struct committee_host *committee,
 /* Reads the newest certified model. Returns false if there is none. */
 bool committee_host_read(const struct committee_host *committee,
                          struct swarm_model *model);
+/* Unlike that, this returns an evaluation as it is. */
+bool committee_host_read_result(const struct committee_host *committee,
+                                struct swarm_model *result);
 
 /* membership_evaluated() for this node. */
 bool committee_host_read_evaluated(const struct committee_host *committee,
@@ -354,6 +364,14 @@ void submission_hash(const struct committee_host *committee,
                      uint8_t fingerprint[QRES_BLAKE3_SIZE]);
 /* Computes committee->exact or committee->change from committee->values. */
 void submission_convert(struct committee_host *committee);
+/*
+ * Under an exact policy, these two return 0, or an error with the reason in
+ * committee->refusal. The first sets `values` to the change, for noise.
+ */
+int submission_subtract(struct committee_host *committee);
+/* Compresses the trained model, or the member's plus `noised` if that is set. */
+int submission_spool(struct committee_host *committee, const int32_t *noised,
+                     struct payload_submission *payload);
 
 /* ---- committee_settings.c ----------------------------------------------- */
 

@@ -18,7 +18,10 @@
     "this change missed the deadline, or was trained from a model that is at " \
     "least 8 applied steps old or that this recorder does not know, so it is " \
     "not applied; train again from the current model"
-#define GROUP_OUTDATED_MESSAGE                                                 \
+#define REPEATED_MESSAGE                                                       \
+    "a change of this member has already counted since the model from which "  \
+    "this one was trained; train again from the current model"
+#define STALE_MESSAGE                                                          \
     "this change was not trained from the current model, so it has expired "   \
     "unless it was counted before; train again from the current model"
 
@@ -36,7 +39,7 @@ const char *submission_find_outdated(const struct committee_host *committee,
     /* Waiting for one member would make the changes of all its mates stale. */
     uint64_t age_max = has_groups ? 1 : QRES_SUBMISSION_AGE_MAX;
 
-    if (parent == NULL || !qres_policy_is_extended(&host->policy) ||
+    if (parent == NULL || host->file.training.is_masked ||
         memcmp(parent, newest, sizeof newest) == 0) {
         return NULL;
     }
@@ -44,6 +47,19 @@ const char *submission_find_outdated(const struct committee_host *committee,
     if (known == NULL && !is_current &&
         memcmp(parent, initial, sizeof initial) != 0) {
         return NULL; /* the node may be about to fetch it */
+    }
+    if (kind == QRES_SUBMIT_CHANGE &&
+        qres_training_has_payloads(&host->file.training) &&
+        (is_current || known == NULL)) {
+        return STALE_MESSAGE;
+    }
+    if (kind == QRES_SUBMIT_CHANGE && !has_groups &&
+        model_history_has_counted(&host->history.models, host->number,
+                                  known == NULL ? 0 : known->applied_steps)) {
+        return REPEATED_MESSAGE;
+    }
+    if (!qres_policy_is_extended(&host->policy)) {
+        return NULL;
     }
     qres_committee_get_lineage(member_committee(committee->node->member),
                                &lineage);
@@ -61,7 +77,7 @@ const char *submission_find_outdated(const struct committee_host *committee,
     return kind == QRES_SUBMIT_CHANGE && host->file.training.faults == 0 &&
                    lineage.depth >=
                        (known == NULL ? 0 : known->applied_steps) + age_max
-               ? (has_groups ? GROUP_OUTDATED_MESSAGE : OUTDATED_MESSAGE)
+               ? (has_groups ? STALE_MESSAGE : OUTDATED_MESSAGE)
                : NULL;
 }
 

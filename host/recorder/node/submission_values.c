@@ -11,11 +11,14 @@
 #include <string.h>
 
 #include "host_member.h"
+#include "payload_store.h"
 #include "qres/bits.h"
 #include "qres/committee.h"
 #include "recorder_node_private.h"
 
 #define UNITS_LIMIT 1e150 /* keeps the norm of any finite values finite */
+
+#define MASKED_VALUE_MAX 0x1p62
 
 enum { FINGERPRINT_SEGMENT_SIZE = 4096 }; /* format */
 
@@ -72,9 +75,27 @@ static const char *name_range_remedy(const struct committee_host *committee) {
                "larger --range, which makes its resolution coarser";
     }
     return qres_policy_is_chained(&committee->node->policy)
-               ? "create the swarm with a larger --range, or with --bits 64 "
-                 "and no --range"
+               ? "create the swarm with a larger --range, or an exact one with "
+                 "the default settings"
                : "create the swarm with a larger --norm";
+}
+
+static int check_masked_values(const struct model_submission *submission,
+                               struct fault *fault) {
+    double largest =
+        isfinite(submission->loss) ? fabs((double)(float)submission->loss) : 0;
+
+    for (uint32_t i = 0; i < submission->metric_count; i++) {
+        largest =
+            fmax(largest, fabs(swarm_binary64(submission->metrics[i].value)));
+    }
+    return largest < MASKED_VALUE_MAX
+               ? QRES_OK
+               : fault_set(fault, QRES_E_RANGE,
+                           "a loss or metric of %.9g is beyond the range of "
+                           "the masks, %.2g; unless training has diverged, "
+                           "scale it or omit it",
+                           largest, MASKED_VALUE_MAX);
 }
 
 int submission_check(const struct committee_host *committee,
@@ -83,6 +104,12 @@ int submission_check(const struct committee_host *committee,
     const struct qres_training *training = &committee->node->file.training;
     double limit = training->norm;
 
+    if (qres_training_has_payloads(training)) { /* see submission_spool() */
+        return qres_training_has_groups(training) &&
+                       !submission_is_protected(committee)
+                   ? check_masked_values(submission, fault)
+                   : QRES_OK;
+    }
     if (submission->kind != QRES_SUBMIT_CHANGE) {
         return QRES_OK;
     }
@@ -182,6 +209,9 @@ void submission_hash(const struct committee_host *committee,
         if (!submission_is_protected(committee)) { /* a retry would show them */
             hash_evaluation(&hash, submission);
         }
+    } else if (submission->trained.size != 0) {
+        hash_segments(&hash, submission->trained.text,
+                      submission->trained.size);
     } else if (qres_policy_is_extended(&committee->node->policy)) {
         hash_segments(&hash, (const uint8_t *)submission->values, size);
     } else {
@@ -249,4 +279,40 @@ void submission_convert(struct committee_host *committee) {
     } else {
         convert_to_units(committee);
     }
+}
+
+/* ---- trained models ----------------------------------------------------- */
+
+static int check_own_model(struct committee_host *committee) {
+    committee->refusal = (struct fault){0};
+    if (payload_store_model(member_payloads(committee->node->member)).size !=
+        0) {
+        return QRES_OK;
+    }
+    return fault_set(&committee->refusal, QRES_E_ARG,
+                     "the recorder lacks the initial model; send it at the end "
+                     "of the body, or call start() again");
+}
+
+int submission_subtract(struct committee_host *committee) {
+    RETURN_IF_ERROR(check_own_model(committee));
+    if (committee->trained.size != 0) { /* an abstention has zeros */
+        RETURN_IF_ERROR(payload_store_subtract(
+            member_payloads(committee->node->member), committee->trained,
+            committee->values, &committee->refusal));
+    }
+    committee->norm =
+        measure_norm(&committee->node->file.training, committee->values, NULL);
+    return QRES_OK;
+}
+
+int submission_spool(struct committee_host *committee, const int32_t *noised,
+                     struct payload_submission *payload) {
+    struct payload_store *store = member_payloads(committee->node->member);
+
+    RETURN_IF_ERROR(check_own_model(committee));
+    return noised != NULL ? payload_store_submit_units(store, noised, payload,
+                                                       &committee->refusal)
+                          : payload_store_submit(store, committee->trained,
+                                                 payload, &committee->refusal);
 }

@@ -117,10 +117,10 @@ static enum payload_state take_fetched_model(struct payload_store *store,
                                              struct arrival *arrival) {
     struct held_model model = {0};
     int result = unpack_model(store, arrival, &model);
-    enum payload_state state =
-        result == QRES_OK       ? PAYLOAD_READY
-        : result == QRES_E_DATA ? PAYLOAD_INVALID
-                                : fail_arrival(store, arrival);
+    enum payload_state state = result == QRES_OK ? PAYLOAD_READY
+                               : result == QRES_E_DATA
+                                   ? PAYLOAD_INVALID
+                                   : fail_arrival(store, arrival);
 
     arrival_clear(arrival);
     if (result == QRES_OK) {
@@ -207,13 +207,12 @@ static enum payload_state fetch_initial(struct payload_store *store,
     enum payload_state state;
 
     if (initial->download != NULL &&
-        (initial->is_polled ||
-         transfer_get_state(initial->download, store->now_us) !=
-             TRANSFER_STALLED)) {
+        transfer_get_state(initial->download, store->now_us) !=
+            TRANSFER_STALLED) {
         source = initial->from;
     }
     state = poll_model(store, initial, PAYLOAD_MODEL, store->model.id, &source);
-    initial->is_polled = state == PAYLOAD_ARRIVING;
+    initial->is_polled = true;
     return state;
 }
 
@@ -230,9 +229,8 @@ enum payload_state payload_fetch_change(void *context, uint32_t author,
         return state == PAYLOAD_ARRIVING ? state : PAYLOAD_STALLED;
     }
     payload = &change->payload;
-    if (!is_arrival_of(payload, id) ||
-        (payload->verdict == PAYLOAD_INVALID &&
-         has_other_source(payload, from))) {
+    if (!is_arrival_of(payload, id) || (payload->verdict == PAYLOAD_INVALID &&
+                                        has_other_source(payload, from))) {
         start_arrival(store, payload, PAYLOAD_CHANGE, id);
     }
     payload->is_polled = true;

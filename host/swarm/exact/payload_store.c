@@ -249,10 +249,12 @@ static size_t on_measure(void *context, const struct payload_key *key) {
 
 static bool on_payload_read(void *context, const struct payload_key *key,
                             size_t offset, uint8_t *out, size_t size) {
-    if (key->kind != PAYLOAD_MODEL) {
+    const struct held_model *model = find_served_model(context, key->id);
+
+    if (key->kind != PAYLOAD_MODEL || model == NULL) {
         return spool_read(find_served_spool(context, key), offset, out, size);
     }
-    memcpy(out, find_served_model(context, key->id)->bytes + offset, size);
+    memcpy(out, model->bytes + offset, size);
     return true;
 }
 
@@ -373,10 +375,10 @@ payload_store_open(const struct payload_store_config *config) {
     }
     store->config = *config;
     memcpy(store->model.id, config->training.initial, sizeof store->model.id);
-    store->transfers = transfers_open(
-        &(struct transfer_port){on_payload_send, on_measure, on_payload_read,
-                                store},
-        config->datagram);
+    store->transfers =
+        transfers_open(&(struct transfer_port){on_payload_send, on_measure,
+                                               on_payload_read, store},
+                       config->datagram);
     if (store->transfers == NULL) {
         free(store);
         return NULL;

@@ -34,6 +34,7 @@ enum {
     ENTRY_AT_EVALUATED_HEIGHT = 92,
     ENTRY_AT_EVALUATED_LOSS = 96,
     ENTRY_EXTENDED_SIZE = 104,
+    ENTRY_ARRAYS = 2, /* at ENTRY_AT_EXACT */
     ENTRY_METRIC_SIZE = QRES_METRIC_NAME_SIZE + 8
 };
 
@@ -82,7 +83,8 @@ static void store_entry_header(const struct history_entry *entry,
     if (!model->is_extended) {
         return;
     }
-    qres_store16(out + ENTRY_AT_EXACT, model->is_exact);
+    qres_store16(out + ENTRY_AT_EXACT,
+                 model->has_arrays ? ENTRY_ARRAYS : model->is_exact);
     out[ENTRY_AT_METRICS] = (uint8_t)model->metrics.count;
     out[ENTRY_AT_EVALUATED_METRICS] = (uint8_t)evaluation->metrics.count;
     qres_store16(out + ENTRY_AT_ABSTAINED, (uint16_t)model->abstained);
@@ -135,7 +137,8 @@ static bool load_entry_extension(struct swarm_model *model, const uint8_t *in) {
     struct swarm_evaluation *evaluation = &model->evaluation;
 
     model->is_extended = true;
-    model->is_exact = in[ENTRY_AT_EXACT] != 0;
+    model->is_exact = in[ENTRY_AT_EXACT] == 1;
+    model->has_arrays = in[ENTRY_AT_EXACT] == ENTRY_ARRAYS;
     model->metrics.count = in[ENTRY_AT_METRICS];
     model->abstained = qres_load16(in + ENTRY_AT_ABSTAINED);
     model->results = qres_load32(in + ENTRY_AT_RESULTS);
@@ -144,7 +147,7 @@ static bool load_entry_extension(struct swarm_model *model, const uint8_t *in) {
     evaluation->height = qres_load32(in + ENTRY_AT_EVALUATED_HEIGHT);
     evaluation->loss =
         swarm_binary64(qres_load64(in + ENTRY_AT_EVALUATED_LOSS));
-    return qres_load16(in + ENTRY_AT_EXACT) <= 1 &&
+    return qres_load16(in + ENTRY_AT_EXACT) <= ENTRY_ARRAYS &&
            model->metrics.count <= SWARM_METRICS_MAX &&
            evaluation->metrics.count <= SWARM_METRICS_MAX &&
            evaluation->members <= QRES_TRAINING_MEMBERS_MAX;
@@ -181,8 +184,8 @@ static bool load_entry_header(struct history_entry *entry, const uint8_t *in,
     return in[ENTRY_AT_FATE] < MODEL_FATE_COUNT &&
            in[ENTRY_AT_CONVERGED] <= 1 &&
            model->members + model->abstained <= QRES_TRAINING_MEMBERS_MAX &&
-           model->length != 0 &&
-           model->length < size / (model->is_exact ? 8 : 4) &&
+           (model->length != 0 || model->has_arrays) &&
+           model->length < size / swarm_model_value_size(model) &&
            size == entry_size(model) &&
            qres_load32(in + size - 4) == qres_crc32c(0, in, size - 4);
 }
@@ -204,7 +207,7 @@ int history_entry_decode(struct history_entry *entry, struct qres_cell file) {
     if (!load_entry_header(entry, in, file.size)) {
         return QRES_E_DATA;
     }
-    entry->coefficients = units = malloc(swarm_model_values_size(model));
+    entry->coefficients = units = malloc(swarm_model_values_size(model) + 1);
     if (units == NULL) {
         return QRES_E_MEMORY;
     }
@@ -217,7 +220,7 @@ int history_entry_decode(struct history_entry *entry, struct qres_cell file) {
     }
     in = load_entry_metrics(&model->metrics, in);
     in = load_entry_metrics(&model->evaluation.metrics, in);
-    if (model->is_exact) {
+    if (model->is_exact || model->has_arrays) {
         memcpy(entry->coefficients, in, swarm_model_values_size(model));
         return QRES_OK;
     }

@@ -174,9 +174,10 @@ static struct history_entry *find_entry(const struct model_history *history,
 
 static void *copy_model_values(const struct swarm_model *model) {
     size_t size = swarm_model_values_size(model);
-    void *copy = malloc(size);
+    void *copy = malloc(size + 1); /* the initial arrays may have no bytes */
 
-    return copy == NULL ? NULL : memcpy(copy, model->coefficients, size);
+    return copy == NULL || size == 0 ? copy
+                                     : memcpy(copy, model->coefficients, size);
 }
 
 static int evaluate_entry(struct history_entry *entry,
@@ -186,6 +187,7 @@ static int evaluate_entry(struct history_entry *entry,
     }
     if (entry->coefficients == NULL) {
         entry->coefficients = copy_model_values(evaluation);
+        entry->model.length = evaluation->length;
     }
     entry->is_unsaved = entry->coefficients != NULL;
     return entry->is_unsaved ? QRES_OK : QRES_E_MEMORY;
@@ -262,6 +264,24 @@ model_history_find(const struct model_history *history,
     const struct history_entry *entry = find_entry(history, digest);
 
     return entry == NULL ? NULL : &entry->model;
+}
+
+bool model_history_has_counted(const struct model_history *history,
+                               uint64_t author, uint32_t applied_steps) {
+    for (size_t i = 0; i < history->entries.count; i++) {
+        const struct history_entry *entry = &history->entries.items[i];
+
+        if (entry->model.applied_steps <= applied_steps ||
+            entry->fate == MODEL_DISCARDED) {
+            continue;
+        }
+        for (uint32_t k = 0; k < entry->model.members; k++) {
+            if (entry->model.contributors[k] == author) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 void model_history_write(const struct model_history *history, size_t limit,

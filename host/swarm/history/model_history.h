@@ -47,6 +47,9 @@ model_history_newest(const struct model_history *history);
 const struct swarm_model *
 model_history_find(const struct model_history *history,
                    const uint8_t digest[QRES_BLAKE3_SIZE]);
+/* Whether a model after that many applied steps has a change of the author. */
+bool model_history_has_counted(const struct model_history *history,
+                               uint64_t author, uint32_t applied_steps);
 
 /*
  * Copies a certified model, and removes entries beyond the limits. `previous`

@@ -91,9 +91,13 @@ static inline uint64_t swarm_binary64_bits(double value) {
     return bits;
 }
 
+static inline size_t swarm_model_value_size(const struct swarm_model *model) {
+    return model->has_arrays ? 1 : model->is_exact ? 8 : 4;
+}
+
 /* Returns the bytes of the coefficients of a certified model. */
 static inline size_t swarm_model_values_size(const struct swarm_model *model) {
-    return model->length * (model->has_arrays ? 1 : model->is_exact ? 8 : 4);
+    return model->length * swarm_model_value_size(model);
 }
 
 /* Returns a coefficient of a certified model, in weights. */

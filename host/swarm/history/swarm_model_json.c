@@ -137,14 +137,19 @@ void swarm_model_write_head(const struct swarm_model *model,
 
 void swarm_model_write(const struct swarm_model *model, struct json *json) {
     swarm_model_write_head(model, json);
-    write_model_values(model, json);
+    if (!model->has_arrays) { /* those exist only in binary form */
+        write_model_values(model, json);
+    }
 }
 
 void swarm_model_store_values(const struct swarm_model *model, uint8_t *out) {
     const int32_t *units = model->coefficients;
     const uint32_t one = 1;
 
-    if (model->is_exact || *(const uint8_t *)&one == 1) {
+    if (model->length == 0) {
+        return;
+    }
+    if (model->is_exact || model->has_arrays || *(const uint8_t *)&one == 1) {
         memcpy(out, model->coefficients, swarm_model_values_size(model));
         return;
     }

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base_collections.h"
 #include "qres/averager.h"
 #include "qres/link.h"
 #include "qres/report.h"
@@ -18,6 +19,7 @@
 struct fault;
 struct join_file;
 struct neighbours;
+struct payload_store;
 struct qres_committee;
 struct swarm_model;
 
@@ -232,14 +234,24 @@ struct qres_committee *member_committee(const struct member *member);
 /* Returns the set of enum qres_committee_event since the last call. */
 unsigned member_take_events(struct member *member);
 /*
+ * A member under an exact policy requires this before it starts. Its spools are
+ * in `directory`, which outlives it. Returns false if memory runs out.
+ */
+bool member_open_payloads(struct member *member, const char *directory);
+/* Returns NULL under any other policy. */
+struct payload_store *member_payloads(const struct member *member);
+/* Returns false unless the datagram belongs to the transfer of a payload. */
+bool member_receive_payload(struct member *member, uint64_t now_us,
+                            const struct qres_link_effect *effect);
+/*
  * Reads the newest result, which may be an evaluation, except for the name of
  * its swarm. Returns false if there is none. Its coefficients are valid until
- * `core` changes.
+ * `core` changes. Under an exact policy, they are `arrays`.
  */
 bool member_read_model(const struct qres_committee *core,
                        const struct qres_swarm_policy *policy,
                        const struct qres_training *training,
-                       struct swarm_model *model);
+                       struct qres_cell arrays, struct swarm_model *model);
 
 const struct delivery *member_delivery(const struct member *member);
 

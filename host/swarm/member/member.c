@@ -316,7 +316,7 @@ void member_tick(struct member *member, uint64_t now_us) {
 
 uint64_t member_due(const struct member *member) {
     if (member->committee != NULL) {
-        return qres_committee_due(member->committee->core);
+        return member_committee_due(member);
     }
     return member->gone_count != 0 || member->is_parked ? 0 : member->due_us;
 }
@@ -531,7 +531,7 @@ bool member_has_unsaved_model(const struct member *member) {
                                      : member->vector.is_unsaved;
 }
 
-size_t member_pack_model(struct member *member, uint8_t out[MEMBER_MODEL_MAX]) {
+size_t member_pack_model(struct member *member, uint8_t *out) {
     _Static_assert((size_t)MEMBER_VECTOR_PACKED_MAX <= MEMBER_MODEL_MAX,
                    "it fits");
     if (!member_has_unsaved_model(member)) {
@@ -540,8 +540,7 @@ size_t member_pack_model(struct member *member, uint8_t out[MEMBER_MODEL_MAX]) {
     if (member->committee == NULL) {
         return member_vector_pack(&member->vector, out);
     }
-    member->committee->is_unsaved = false;
-    return qres_committee_save(member->committee->core, out);
+    return member_committee_save(member, out);
 }
 
 const struct delivery *member_delivery(const struct member *member) {
@@ -774,7 +773,7 @@ void member_close(struct member *member) {
         free(member->roster.entries);
         free(member->parts.window);
         free(member->parts.assemblies);
-        free(member->committee);
+        member_committee_close(member);
         member_vector_close(&member->vector);
         sodium_memzero(member, sizeof *member);
         free(member);

@@ -11,7 +11,11 @@
 
 #include "internal/committee_progress.h"
 
+#include "certificate_file.h"
+#include "payload_store.h"
 #include "swarm_model.h"
+#include "transfers.h"
+#include "wall_clock.h"
 
 #define CONVERGED_ERROR 0.01
 
@@ -127,6 +131,12 @@ static void start_core(struct member *member, uint64_t now_us) {
                                  committee->has_record ? committee->record
                                                        : NULL);
     }
+    if (committee->payloads != NULL) {
+        const struct committee_payload_port payloads =
+            payload_store_port(committee->payloads);
+
+        qres_committee_set_payloads(committee->core, &payloads);
+    }
 }
 
 bool member_committee_open(struct member *member,
@@ -162,6 +172,75 @@ bool member_committee_open(struct member *member,
     return true;
 }
 
+bool member_open_payloads(struct member *member, const char *directory) {
+    const struct qres_committee_config *config = &member->committee->config;
+    const struct payload_store_config store = {
+        .training = config->training,
+        .directory = directory,
+        .number = (uint32_t)node_number(config->certificate.serial),
+        .datagram = config->policy.datagram,
+        .send = on_send,
+        .context = member};
+
+    member->committee->payloads = payload_store_open(&store);
+    return member->committee->payloads != NULL;
+}
+
+void member_committee_close(struct member *member) {
+    if (member->committee != NULL) {
+        payload_store_close(member->committee->payloads);
+    }
+    free(member->committee);
+}
+
+/* Transfers follow the network, also if a test accelerates the clock. */
+static uint64_t to_network_time(uint64_t now_us) {
+    return now_us / wall_clock_speed();
+}
+
+static void begin_event(struct member_committee *committee, uint64_t now_us) {
+    if (committee->payloads != NULL) {
+        payload_store_begin(committee->payloads, to_network_time(now_us));
+    }
+}
+
+static void end_event(struct member_committee *committee) {
+    if (committee->payloads != NULL) {
+        payload_store_end(committee->payloads,
+                          qres_committee_candidate_id(committee->core));
+    }
+}
+
+static void restore_core(struct member_committee *committee,
+                         struct qres_cell bytes) {
+    struct saved_payloads saved = {.state = bytes};
+
+    /* If it is invalid, peers have the model. */
+    if (committee->payloads == NULL ||
+        (saved_payloads_split(&saved, bytes) &&
+         payload_store_restore(committee->payloads, &saved))) {
+        (void)!qres_committee_restore(committee->core, saved.state.text,
+                                      saved.state.size);
+    }
+    end_event(committee);
+}
+
+size_t member_committee_save(struct member *member, uint8_t *out) {
+    struct member_committee *committee = member->committee;
+    size_t size;
+
+    committee->is_unsaved = false;
+    if (committee->payloads == NULL) {
+        return qres_committee_save(committee->core, out);
+    }
+    size = qres_committee_save(committee->core, out + 4);
+    qres_store32(out, (uint32_t)size);
+    return 4 + size +
+           payload_store_save(committee->payloads,
+                              qres_committee_candidate_id(committee->core),
+                              out + 4 + size);
+}
+
 static void read_model(struct member_committee *committee) {
     struct qres_committee_summary summary;
 
@@ -190,9 +269,9 @@ void member_committee_start(struct member *member, uint64_t now_us,
         committee->next_vote = committee->config.next_vote;
     }
     start_core(member, now_us);
-    if (past->model_size != 0) { /* if it is invalid, peers have the model */
-        (void)!qres_committee_restore(committee->core, past->model,
-                                      past->model_size);
+    if (past->model_size != 0) {
+        restore_core(committee,
+                     (struct qres_cell){past->model, past->model_size});
     }
     read_model(committee);
 }
@@ -200,6 +279,7 @@ void member_committee_start(struct member *member, uint64_t now_us,
 static void note_events(struct member *member, unsigned events) {
     struct member_committee *committee = member->committee;
 
+    end_event(committee);
     committee->events |= events;
     committee->is_unsaved |= (events & QRES_COMMITTEE_UNSAVED) != 0;
     if ((events & QRES_COMMITTEE_MODEL) != 0) {
@@ -211,7 +291,43 @@ static void note_events(struct member *member, unsigned events) {
 }
 
 void member_committee_tick(struct member *member, uint64_t now_us) {
-    note_events(member, qres_committee_tick(member->committee->core, now_us));
+    struct member_committee *committee = member->committee;
+
+    begin_event(committee, now_us);
+    note_events(member, qres_committee_tick(committee->core, now_us));
+    if (committee->payloads != NULL) {
+        transfers_tick(payload_store_transfers(committee->payloads),
+                       to_network_time(now_us));
+    }
+}
+
+uint64_t member_committee_due(const struct member *member) {
+    const struct member_committee *committee = member->committee;
+    uint64_t due_us = qres_committee_due(committee->core);
+    uint64_t transfer_us =
+        committee->payloads == NULL
+            ? UINT64_MAX
+            : transfers_due(payload_store_transfers(committee->payloads));
+
+    return transfer_us < to_network_time(due_us)
+               ? transfer_us * wall_clock_speed()
+               : due_us;
+}
+
+bool member_receive_payload(struct member *member, uint64_t now_us,
+                            const struct qres_link_effect *effect) {
+    struct payload_store *payloads = member_payloads(member);
+
+    if (payloads == NULL ||
+        !transfers_is_datagram(effect->bytes, effect->size)) {
+        return false;
+    }
+    if (transfers_receive(payload_store_transfers(payloads),
+                          to_network_time(now_us), &effect->address,
+                          effect->bytes, effect->size)) {
+        qres_committee_wake_fetch(member->committee->core);
+    }
+    return true;
 }
 
 /* Unlike step numbers, it measures time even with early steps. */
@@ -231,6 +347,7 @@ void member_committee_link(struct member *member, uint64_t now_us,
         !qres_committee_is_datagram(effect->bytes, effect->size)) {
         return;
     }
+    begin_event(committee, now_us);
     note_events(member, qres_committee_receive(
                             committee->core, now_us, &effect->address,
                             effect->certificate, effect->bytes, effect->size));
@@ -254,6 +371,10 @@ unsigned member_take_events(struct member *member) {
 
 struct qres_committee *member_committee(const struct member *member) {
     return member->committee == NULL ? NULL : member->committee->core;
+}
+
+struct payload_store *member_payloads(const struct member *member) {
+    return member->committee == NULL ? NULL : member->committee->payloads;
 }
 
 /* Adds what only a result under an extended policy has. */
@@ -292,7 +413,7 @@ static void read_extension(const struct qres_committee *core,
 bool member_read_model(const struct qres_committee *core,
                        const struct qres_swarm_policy *policy,
                        const struct qres_training *training,
-                       struct swarm_model *model) {
+                       struct qres_cell arrays, struct swarm_model *model) {
     struct qres_committee_model certified;
     struct qres_committee_lineage lineage;
     float loss;
@@ -322,6 +443,11 @@ bool member_read_model(const struct qres_committee *core,
     }
     if (qres_policy_is_extended(policy)) {
         read_extension(core, model);
+    }
+    if (qres_training_has_payloads(training)) {
+        model->has_arrays = true;
+        model->coefficients = arrays.text;
+        model->length = arrays.size;
     }
     return true;
 }

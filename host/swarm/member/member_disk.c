@@ -5,6 +5,7 @@
  */
 #include "fault.h"
 #include "member_disk.h"
+#include "payload_store.h"
 #include "swarm_member_private.h"
 
 #include <stdlib.h>
@@ -18,17 +19,18 @@ enum {
     MIND = QRES_STORED_MAX(QRES_DIMENSION_MAX),
     WINDOW = MIND + QRES_MIND_PACKED_MAX,
     OTHERS = WINDOW + MEMBER_WINDOW_MAX,
-    MODEL = OTHERS + MEMBER_OTHERS_MAX,
-    ALL = MODEL + MEMBER_MODEL_MAX
+    ALL = OTHERS + MEMBER_OTHERS_MAX
 };
 
 static int open_store(struct store_folder *files, struct qres_store *store,
-                      const char *folder, const char *name) {
+                      const char *folder, const char *name,
+                      uint32_t slot_size) {
     const struct qres_store_config config = {
         .erases_per_day = QRES_STORE_UNLIMITED, .interval_us = 1};
     struct qres_storage port;
     int result = store_folder_open(files, folder, name, &port);
 
+    port.slot_size = slot_size;
     return result == QRES_OK ? qres_store_open(store, &port, &config, 0)
                              : result;
 }
@@ -59,15 +61,16 @@ int member_disk_open(struct member_disk *disk, const char *folder,
     }
     result = open_journal(disk, folder);
     if (result == QRES_OK) {
-        result = open_store(&disk->mind_files, &disk->mind, folder, "mind");
+        result = open_store(&disk->mind_files, &disk->mind, folder, "mind",
+                            STORE_FOLDER_SLOT_MAX);
     }
     if (result == QRES_OK) {
-        result =
-            open_store(&disk->window_files, &disk->window, folder, "window");
+        result = open_store(&disk->window_files, &disk->window, folder,
+                            "window", STORE_FOLDER_SLOT_MAX);
     }
     if (result == QRES_OK) {
-        result =
-            open_store(&disk->others_files, &disk->others, folder, "others");
+        result = open_store(&disk->others_files, &disk->others, folder,
+                            "others", STORE_FOLDER_SLOT_MAX);
     }
     if (result == QRES_E_STATE) {
         (void)fault_set(
@@ -84,10 +87,26 @@ int member_disk_open(struct member_disk *disk, const char *folder,
     return result;
 }
 
-int member_disk_open_model(struct member_disk *disk, const char *folder,
-                           struct fault *fault) {
-    int result = open_store(&disk->model_files, &disk->model, folder, "model");
+uint32_t member_disk_slot_size(const struct qres_training *training) {
+    _Static_assert(MEMBER_MODEL_MAX < STORE_FOLDER_SLOT_MAX, "it fits");
+    return STORE_FOLDER_SLOT_MAX +
+           (qres_training_has_payloads(training)
+                ? (uint32_t)payload_store_save_bound(training)
+                : 0);
+}
 
+int member_disk_open_model(struct member_disk *disk, const char *folder,
+                           const struct qres_training *training,
+                           struct fault *fault) {
+    uint32_t slot_size = member_disk_slot_size(training);
+    int result;
+
+    disk->model_bytes = malloc(slot_size); /* mostly untouched */
+    if (disk->model_bytes == NULL) {
+        return fault_memory(fault);
+    }
+    result = open_store(&disk->model_files, &disk->model, folder, "model",
+                        slot_size);
     /* Each step waits for these two, and their names never change. */
     disk->model_files.syncs_names_once = true;
     disk->spoken_files.syncs_names_once = true;
@@ -107,7 +126,9 @@ void member_disk_close(struct member_disk *disk) {
     store_folder_close(&disk->window_files);
     store_folder_close(&disk->others_files);
     free(disk->bytes);
+    free(disk->model_bytes);
     disk->bytes = NULL;
+    disk->model_bytes = NULL;
 }
 
 void member_disk_past(struct member_disk *disk, struct member_past *past) {
@@ -115,7 +136,7 @@ void member_disk_past(struct member_disk *disk, struct member_past *past) {
                                  .mind = disk->bytes + MIND,
                                  .window = disk->bytes + WINDOW,
                                  .others = disk->bytes + OTHERS,
-                                 .model = disk->bytes + MODEL};
+                                 .model = disk->model_bytes};
     if (qres_journal_last(&disk->spoken, disk->bytes + SPOKEN, MIND,
                           &past->spoken_size) != QRES_OK) {
         past->spoken_size = 0;
@@ -128,12 +149,13 @@ void member_disk_past(struct member_disk *disk, struct member_past *past) {
                         &past->window_size) != QRES_OK) {
         past->window_size = 0;
     }
-    if (qres_store_load(&disk->others, disk->bytes + OTHERS, MODEL - OTHERS,
+    if (qres_store_load(&disk->others, disk->bytes + OTHERS, ALL - OTHERS,
                         &past->others_size) != QRES_OK) {
         past->others_size = 0;
     }
     if (disk->has_model_store &&
-        qres_store_load(&disk->model, disk->bytes + MODEL, ALL - MODEL,
+        qres_store_load(&disk->model, disk->model_bytes,
+                        disk->model.storage.slot_size,
                         &past->model_size) != QRES_OK) {
         past->model_size = 0;
     }
@@ -173,7 +195,9 @@ int member_disk_save(struct member_disk *disk) {
 }
 
 void member_disk_take_model(struct member_disk *disk, struct member *member) {
-    size_t size = member_pack_model(member, disk->bytes + MODEL);
+    size_t size = disk->has_model_store
+                      ? member_pack_model(member, disk->model_bytes)
+                      : 0;
 
     if (size != 0) {
         disk->model_size = (uint32_t)size;
@@ -189,7 +213,7 @@ int member_disk_save_model(struct member_disk *disk) {
         return QRES_OK;
     }
     QRES_ASSERT(disk->has_model_store);
-    result = qres_store_save(&disk->model, ++disk->saves, disk->bytes + MODEL,
+    result = qres_store_save(&disk->model, ++disk->saves, disk->model_bytes,
                              disk->model_size, &outcome);
     if (result == QRES_OK) {
         disk->model_size = 0;

@@ -24,6 +24,8 @@ struct member_past;
  * spec/store.md 3 and 6.
  */
 
+struct qres_training;
+
 struct member_disk {
     uint64_t saves; /* the clock of the stores, so that none defers a save */
     struct store_folder spoken_files;
@@ -36,7 +38,8 @@ struct member_disk {
     struct qres_store window;
     struct qres_store others;
     struct qres_store model; /* opened by member_disk_open_model() */
-    uint8_t *bytes;          /* of member_disk_past(), and to be saved */
+    uint8_t *model_bytes; /* like `bytes`, with the size of a slot of `model` */
+    uint8_t *bytes;       /* of member_disk_past(), and to be saved */
     uint32_t mind_size;
     uint32_t window_size;
     uint32_t others_size;
@@ -53,7 +56,10 @@ int member_disk_open(struct member_disk *disk, const char *folder,
                      struct fault *fault);
 /* Adds the store for the global model of a vector swarm. */
 int member_disk_open_model(struct member_disk *disk, const char *folder,
+                           const struct qres_training *training,
                            struct fault *fault);
+/* Returns the largest file of that store. */
+uint32_t member_disk_slot_size(const struct qres_training *training);
 void member_disk_close(struct member_disk *disk);
 
 /* What was kept; valid until something else is. */

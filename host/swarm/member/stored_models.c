@@ -12,6 +12,7 @@
 #include "directories.h"
 #include "host_member.h"
 #include "member_disk.h"
+#include "payload_store.h"
 #include "qres/committee.h"
 #include "state_file.h"
 #include "swarm_crypto.h"
@@ -167,6 +168,7 @@ static int add_restored(struct stored_models *models, const uint8_t *saved,
     const struct qres_committee_config config = {.policy = models->policy,
                                                  .training = models->training};
     void *memory = calloc(1, qres_committee_size(&config));
+    struct saved_payloads parts = {.state = {saved, size}};
     struct qres_committee *member;
     struct swarm_model model;
     int result = QRES_OK;
@@ -175,10 +177,13 @@ static int add_restored(struct stored_models *models, const uint8_t *saved,
         return QRES_E_MEMORY;
     }
     member = qres_committee_init(memory, &config, 0);
-    if (qres_committee_restore(member, saved, size) != QRES_OK) {
+    if ((qres_training_has_payloads(&models->training) &&
+         !saved_payloads_split(&parts, parts.state)) ||
+        qres_committee_restore(member, parts.state.text, parts.state.size) !=
+            QRES_OK) {
         models->history.damaged++;
     } else if (member_read_model(member, &models->policy, &models->training,
-                                 &model)) {
+                                 parts.model, &model)) {
         result = model_history_add(&models->history, &model, time_s,
                                    MODEL_CONTINUED);
     }
@@ -188,9 +193,10 @@ static int add_restored(struct stored_models *models, const uint8_t *saved,
 
 static int add_newest_slot(struct stored_models *models,
                            struct qres_buffer slots[QRES_STORE_SLOTS]) {
-    const struct qres_storage storage = {.read = read_copied_slot,
-                                         .context = slots,
-                                         .slot_size = STORE_FOLDER_SLOT_MAX};
+    const struct qres_storage storage = {
+        .read = read_copied_slot,
+        .context = slots,
+        .slot_size = member_disk_slot_size(&models->training)};
     struct platform_status status = {0};
     struct qres_store store;
 

@@ -93,7 +93,8 @@ size_t member_pack_others(const struct member *member,
 
 /* Writes the global model. Returns its size, or 0 if it has not changed. */
 enum { MEMBER_MODEL_MAX = 21 * QRES_TRAINING_COEFFICIENTS_MAX };
-size_t member_pack_model(struct member *member, uint8_t out[MEMBER_MODEL_MAX]);
+/* `out` has member_disk_slot_size() bytes. */
+size_t member_pack_model(struct member *member, uint8_t *out);
 
 /* ==== Event record (event_record.c) ======================================= */
 
@@ -266,6 +267,7 @@ struct peer_activity {
 struct member_committee {
     struct qres_committee *core; /* in `memory` */
     struct qres_committee_config config;
+    struct payload_store *payloads; /* only under an exact policy */
     struct link_committee_tables tables;
     struct qres_link_peer peers[COMMITTEE_PEERS];
     struct peer_activity activity[COMMITTEE_PEERS]; /* of each of `peers` */
@@ -288,6 +290,9 @@ void member_committee_tick(struct member *member, uint64_t now_us);
 void member_committee_link(struct member *member, uint64_t now_us,
                            const struct qres_link_effect *effect);
 void member_committee_stored(struct member *member, int result);
+uint64_t member_committee_due(const struct member *member);
+size_t member_committee_save(struct member *member, uint8_t *out);
+void member_committee_close(struct member *member);
 /* Lists up to `limit` recent peers, and returns their number. */
 size_t member_committee_links(struct member *member,
                               struct qres_link_report *links, size_t limit);
