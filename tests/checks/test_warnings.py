@@ -26,7 +26,7 @@ import tree  # noqa: E402
 FILE_TOOLS = ("host/text", "host/table", "host/file", "apps/qres", "bindings")
 OTHER_PRODUCTS = re.compile(
     r"/(tests|bench|uplink|sim)/|/(swarm|cert|model|node|privacy|proof|gene|neuron"
-    r"|stream_|uplink|packets|telemetry|backup|check|query|flower|projec|rounding"
+    r"|stream_|uplink|packets|telemetry|backup|check|query|flower|projec"
     r"|block_sums|home_assistant|local_arrays|trainer|weights)[^/]*$"
 )
 LOSS = re.compile(

@@ -86,7 +86,7 @@ def marks_select_by_name_pattern_and_index() -> None:
     listed = [one, np.array(3), one, one]
     for weights, frozen, expected in (
             (named, "body", "body.b body.w"), (named, ["*.b"], "body.b head.b"),
-            (listed, 0, "0"), (listed, range(3), "0 2"), (tuple(listed), [-1], "3"),
+            (listed, 0, "0"), (listed, range(3), "0 1 2"), (tuple(listed), [-1], "3"),
             ({"arr_0": one, "arr_1": one}, 1, "arr_1")):
         qres.save_weights(path, weights, frozen=frozen, replace=True)
         qres.save_weights(path, qres.load_weights(path, weights), replace=True)

@@ -147,7 +147,7 @@ def rotation_rounds_like_the_reference() -> None:
         assert ours.project([trained], [base]).tolist() == reference.Projection(
             SEED, n, n, bits, 256).project(base.tolist(), trained.tolist())
         trained[0] = (0.5 - 2**31) * 2.0**-bits
-        raises(ValueError, "--bits 64", ours.project, [trained], [base])
+        raises(ValueError, "a --range well above", ours.project, [trained], [base])
 
 
 def layouts_match_the_reference() -> None:
@@ -185,7 +185,7 @@ def weight_files_restore_the_model() -> None:
     assert repr(qres.load_weights(path, layers[::-1])) == repr(layers)
     raises(FileExistsError, "replace=True", qres.save_weights, path, layers)
     raises(OSError, "cannot write", qres.save_weights, WORK / "no" / "w.npz", layers)
-    raises(ValueError, "got 0 weights", qres.save_weights, path, [np.arange(3)])
+    raises(ValueError, "got 0 weights", qres.save_weights, path, [np.ones(3, bool), 7])
     raises(ValueError, "both have the name 'a.0'", qres.save_weights, path,
            {"a": [1.0], "a.0": 1.0})
     raises(ValueError, "got 11 shared arrays", qres.load_weights, path, layers[1:])

@@ -35,6 +35,7 @@ class Statistics(enum.Enum):
     LOCAL_IF_NAMED = enum.auto()
     LOCAL = enum.auto()
     AVERAGED = enum.auto()
+    TRAINED = enum.auto()
 
 
 STATISTICS = {"running_mean": Role.MEAN, "running_var": Role.VARIANCE,
@@ -81,6 +82,8 @@ def unnamed_statistics(arrays: Mapping[str, Array]) -> dict[str, Role]:
 def assign_roles(arrays: Mapping[str, Array], marks: Mapping[str, Role],
                  statistics: Statistics) -> list[Role]:
     """Returns the role of each floating-point array; they must be sorted."""
+    if statistics is Statistics.TRAINED:
+        return [marks.get(name, Role.TRAINED) for name in arrays]
     unnamed = ({} if statistics is Statistics.LOCAL_IF_NAMED
                else unnamed_statistics(arrays))
     roles = []

@@ -91,7 +91,7 @@ def only_record(records: Mapping[str, Any], kind: str) -> Any:
 def read_arrays(record: Any, model: Arrays) -> Arrays:
     """Returns a reply's arrays with the order and the dtypes of the model."""
     arrays = from_record(record)
-    # save_weights() omits named integer arrays, such as num_batches_tracked.
+    # A file of release 0.7 lacks named integer arrays, such as num_batches_tracked.
     extra = {name for name in arrays.keys() - model.keys()
              if arrays[name].dtype.kind == "f"}
     for name in sorted(extra | (model.keys() - arrays.keys())):

@@ -37,7 +37,7 @@ from .flower_records import TrainingRecord
 from .flower_rounds import Arrays, Metrics, Reply, SwarmRounds, unpack_metrics
 from .swarm_client import Swarm, initial_path
 from .swarm_results import SwarmEvaluation, SwarmModel
-from .weights import load_weights
+from .weights import convert, load_weights
 
 Position = tuple[int, bool]  # of a message: its round, and whether it evaluates
 
@@ -145,8 +145,10 @@ class SwarmGrid(ListingGrid):
                           "--block-epsilon; for other swarms, use qres.train_flower()")
         self.policy = policy
         self._rounds = SwarmRounds(self._swarm)
-        self._state = SavedState(work / f"state-{policy.seed}.pickle")
-        self._record = TrainingRecord(work / f"config-{policy.seed}.json",
+        self.is_exact = policy.projection == "arrays"
+        self.seed = policy.swarm if self.is_exact else policy.seed  # unique to a swarm
+        self._state = SavedState(work / f"state-{self.seed}.pickle")
+        self._record = TrainingRecord(work / f"config-{self.seed}.json",
                                       client.context.run_config)
         self._earlier_steps = self.applied_steps
         self._failed_rounds: set[int] = set()
@@ -154,7 +156,6 @@ class SwarmGrid(ListingGrid):
         self._steps: Iterator[int] | None = None  # while a strategy runs
         self._last_round = 0
         self._weight_key = ""
-        self._changed_integers: set[str] = set()
         self._held: Arrays = {}  # the model that the strategy has, in the app's order
         self._past_evaluation: SwarmEvaluation | None = None  # of a repeated round
         self.round = 0  # counted over all calls of start()
@@ -354,20 +355,16 @@ class SwarmGrid(ListingGrid):
             self._failures = 0
         self._state.save(position, context.state)
         reply = read_reply(content, model, self._weight_key)
-        if reply.arrays is not None:
-            self._reset_integers(reply.arrays)
+        for name, initial in self._initial.items() if reply.arrays else ():
+            if initial.dtype.kind in "iu" and self.is_exact:  # FedAvg makes them real
+                reply.arrays[name] = convert(reply.arrays[name], initial.dtype.name,
+                                             (name,))
+            elif initial.dtype.kind != "f":
+                # Members could not end with the same model if each kept its own.
+                if (initial.size != 1 or initial.dtype.kind == "b") and (
+                        not np.array_equal(reply.arrays[name], initial)):
+                    notify(f"array {name!r} ({initial.dtype}) keeps its initial "
+                           "values, whereas Flower would average it; give it a "
+                           "floating-point type in the initial arrays")
+                reply.arrays[name] = initial
         return reply
-
-    def _reset_integers(self, arrays: Arrays) -> None:
-        """Members could not end with the same model if each kept its own."""
-        for name, initial in self._initial.items():
-            if initial.dtype.kind == "f":
-                continue
-            is_counter = initial.size == 1 and initial.dtype.kind != "b"
-            if not (is_counter or name in self._changed_integers
-                    or np.array_equal(arrays[name], initial)):
-                self._changed_integers.add(name)
-                notify(f"array {name!r} ({initial.dtype}) keeps its initial values, "
-                       "whereas Flower would average it; give it a floating-point "
-                       "type in the initial arrays")
-            arrays[name] = initial

@@ -253,13 +253,13 @@ def write_initial_arrays(app: FlowerApp, members: int, groups: int,
         raise Refusal(NO_START)
     except Started:
         pass
-    if not any(array.size and array.dtype.kind == "f" for array in arrays.values()):
-        raise Refusal("the ServerApp's initial_arrays have no floating-point weights; "
-                      "pass the model's initial weights to start()")
+    if not any(array.size and array.dtype.kind != "b" for array in arrays.values()):
+        raise Refusal("the ServerApp's initial_arrays have no weights; pass the "
+                      "model's initial weights to start()")
     with tempfile.TemporaryFile() as staged:  # a ZIP archive is written with seeks
         with zipfile.ZipFile(staged, "w") as archive:
             for name, array in arrays.items():
-                write_array(archive, name, array, None)
+                write_array(archive, name, array)
             write_creation(archive, {"config": app.config, "members": members,
                                      "overrides": app.overrides})
         staged.seek(0)
@@ -290,7 +290,7 @@ def run_member(app: FlowerApp, node_config: Sequence[str], work: Path,
                 lambda *given: None if grid.lacks_model else evaluate(*given))
         running = grid.running(arguments["initial_arrays"], arguments["num_rounds"],
                                strategy.weighted_by_key)
-        seed = f"{grid.policy.seed} {starts}"
+        seed = f"{grid.seed} {starts}"
         groups = sample_groups(strategy, grid, founders, seed)
         with running as initial, groups, common_samples(strategy, seed):
             arguments["initial_arrays"] = initial
@@ -298,11 +298,6 @@ def run_member(app: FlowerApp, node_config: Sequence[str], work: Path,
 
     if is_secondary:
         logging.getLogger("flwr").setLevel(logging.ERROR)
-    elif grid.policy.coefficients < grid.policy.weights:
-        notify(f"the swarm projects {grid.policy.weights} weights onto "
-               f"{grid.policy.coefficients} coefficients, so the result differs from "
-               "Flower's, and each member keeps its own statistics of batch "
-               "normalisation")
     app.serve(grid, on_start, work if is_secondary else Path.cwd())
     if starts == 0:
         raise Refusal(NO_START)

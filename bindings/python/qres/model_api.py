@@ -1,6 +1,6 @@
 """model_api.py: the requests and responses of a recorder's /api/v1/model.
 
-docs/openapi.json describes them. Projected values travel in binary form.
+docs/openapi.json describes them. Changes and models travel in binary form.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from datetime import datetime
-from typing import Any
+from typing import Any, Union
 
 import numpy as np
 
@@ -22,15 +22,15 @@ from .errors import (
     UsageError,
     notify,
 )
+from .exact_model import ExactModel
 from .projected_model import ProjectedModel
-from .projection import EXACT_BITS
-from .recorder_http import TIMEOUT_MIN_S, RecorderHttp, is_binary, read_refusal
+from .recorder_http import TIMEOUT_MIN_S, Body, RecorderHttp, is_binary, read_refusal
 from .swarm_arguments import START_FIRST
 from .swarm_results import SwarmEvaluation, SwarmHistoryEntry, SwarmModel, SwarmPolicy
-from .weights import Array, concatenate
 
 Fields = dict[str, Any]
 Response = tuple[int, bytes]
+MemberModel = Union[ExactModel, ProjectedModel]
 
 CHECKED_S = 0.5  # for which a recorder is taken to stay in its swarm
 EXCLUDED = "it needs a new join file"  # in the messages of a revoked or banned node
@@ -44,27 +44,13 @@ class TrainingEnded(UsageError):
     """The recorder has the final model, and accepts no further change."""
 
 
-def value_type(policy: SwarmPolicy) -> str:
-    return "<f8" if policy.bits == EXACT_BITS else "<i4"
-
-
-def encode(body: Fields, policy: SwarmPolicy | None) -> bytes:
-    """Returns a submission, in binary form if its change is an array."""
-    change = body.get("change")
-    if policy is None or not isinstance(change, np.ndarray):
+def encode(body: Fields) -> Body:
+    """Returns a submission, in binary form if its change is a list of buffers."""
+    parts = body.get("change")
+    if not (parts and isinstance(parts[0], memoryview)):
         return json.dumps(body, separators=(",", ":")).encode()
-    head = encode({name: body[name] for name in body if name != "change"}, None)
-    values = change.astype(value_type(policy), copy=False)
-    return b"".join([len(head).to_bytes(4, "little"), head, values.data])
-
-
-def read_coefficients(model: Fields, policy: SwarmPolicy) -> Array:
-    """Returns the coefficients in a binary response, or raises ValueError."""
-    # The copy is aligned, which makes arithmetic faster.
-    values = np.frombuffer(model["_values"], value_type(policy)).copy()
-    if values.dtype.kind == "f" and not np.isfinite(values).all():
-        raise ValueError("invalid coefficients")
-    return values
+    head = json.dumps({name: body[name] for name in body if name != "change"}).encode()
+    return [memoryview(len(head).to_bytes(4, "little") + head), *parts]
 
 
 def read_metrics(fields: Fields) -> dict[str, float]:
@@ -102,7 +88,7 @@ class ModelApi:
         self._checked_at = -math.inf
         self._is_supported = False  # until a policy shows the recorder's release
         self.policy: SwarmPolicy | None = None
-        self.projected: ProjectedModel | None = None
+        self.projected: MemberModel | None = None
 
     def get_policy(self, timeout: float | None) -> SwarmPolicy:
         self._checked_at = -math.inf
@@ -121,7 +107,7 @@ class ModelApi:
                 "time": datetime.strptime(each["time"], "%Y-%m-%dT%H:%M:%S%z")}))
                 for each in fields["models"]]
 
-    def get_first_model(self, projected: ProjectedModel | None,
+    def get_first_model(self, projected: MemberModel | None,
                         timeout: float | None) -> SwarmModel | None:
         """Reads the newest model for `Swarm.start`, which has just read the policy."""
         response = self._http.request("", None, timeout, binary=projected is not None)
@@ -133,11 +119,13 @@ class ModelApi:
 
     def submit(self, query: str, body: Fields,
                timeout: float | None) -> SwarmModel | None:
-        response = self._request(query, encode(body, self.policy), timeout)
+        response = self._request(query, encode(body), timeout)
         return self._read_model(response, self.projected)
 
     def evaluate(self, body: Fields, timeout: float | None) -> SwarmEvaluation | None:
-        fields = self._read_fields(self._request("", encode(body, None), timeout))
+        # In an exact swarm, the JSON form omits the model's values.
+        binary = not isinstance(self.projected, ExactModel)
+        fields = self._read_fields(self._request("", encode(body), timeout, binary))
         with self._reading():
             return read_evaluation(fields["evaluation"])
 
@@ -151,8 +139,8 @@ class ModelApi:
             f"{self._http.url}: unexpected response with HTTP status {status}; check "
             "that this is the --http address of a qresd that supports vector swarms")
 
-    def _request(self, query: str, content: bytes | None,
-                 timeout: float | None) -> Response:
+    def _request(self, query: str, content: Body | None, timeout: float | None,
+                 binary: bool = True) -> Response:
         started = time.monotonic()
         if self.projected is None:
             self._check_release(timeout)
@@ -164,7 +152,7 @@ class ModelApi:
             timeout = max(timeout - (time.monotonic() - started), TIMEOUT_MIN_S)
         if self.projected is None:
             return self._http.request(query, content, timeout)
-        return self._http.request(query, content, timeout, binary=True,
+        return self._http.request(query, content, timeout, binary=binary,
                                   before_retry=self._check_swarm)
 
     def _request_policy(self, timeout: float | None) -> Response:
@@ -185,7 +173,7 @@ class ModelApi:
             self._request_policy(timeout)
 
     def _check_swarm(self, timeout: float | None) -> None:
-        """A new swarm may have the same initial weights, but it has another seed."""
+        """A new swarm may have the same initial weights, but it has another name."""
         policy = self.get_policy(timeout)
         if policy != self.policy:
             raise UsageError(f"{self._http.url}: the recorder has joined another "
@@ -193,20 +181,18 @@ class ModelApi:
         self._checked_at = time.monotonic()
 
     def _read_model(self, response: Response,
-                    projected: ProjectedModel | None) -> SwarmModel | None:
+                    projected: MemberModel | None) -> SwarmModel | None:
         if response[0] == 404 and read_refusal(response[1])[0] == "model":
             return None
-        fields = {**self._read_fields(response), "_arrays": None}
-        if projected is None and "weights" not in fields and (
-                "coefficients" in fields or "exact_coefficients" in fields):
+        fields = self._read_fields(response)
+        if projected is None and "weights" not in fields and "digest" in fields:
             raise UsageError(START_FIRST)
         with self._reading():
             if projected is None:
-                fields["weights"] = np.array(fields["weights"], dtype=float).ravel()
+                fields["_arrays"] = [np.array(fields.pop("weights"), float).ravel()]
             else:
-                arrays = projected.rebuild(read_coefficients(fields, projected.policy))
-                fields.update(_arrays=arrays, weights=concatenate(
-                    [array for array in arrays if array is not None]))
+                fields.update(_arrays=projected.rebuild(fields["_values"]),
+                              _integers=projected.integers)
             fields.update(read_outcome(fields))
             return SwarmModel(**known_fields(SwarmModel, fields))
 

@@ -43,12 +43,11 @@ class Projection:
     """
 
     def __init__(self, seed: bytes, weights: int, coefficients: int, gain: float,
-                 fraction_bits: int = 20, has_groups: bool = False) -> None:
+                 fraction_bits: int = 20) -> None:
         keys = struct.unpack("<4I", seed)
         self.gain = round(gain * GAIN_ONE)
         self.fraction_bits = fraction_bits
         self.coefficients = coefficients
-        self._exact_option = "" if has_groups else "--bits 64 or "
         self.blocks = -(-weights // coefficients)
         self._rotations = hash_range(self.blocks, *keys[:2]) % np.uint32(coefficients)
         words = hash_range(-(-weights // 32), *keys[2:]).astype("<u4")
@@ -57,11 +56,6 @@ class Projection:
         self.sizes = np.zeros(coefficients, dtype=np.int64)
         for _, buckets in self._runs():
             self.sizes[buckets] += 1
-
-    def locate(self, indices: Array) -> Array:
-        """Returns the buckets of these weights."""
-        rotations = self._rotations[indices // self.coefficients]
-        return np.asarray((indices + rotations) % self.coefficients)
 
     def sum_buckets(self, values: Array) -> Array:
         """Adds one value per weight to its bucket, in the order of the weights."""
@@ -151,5 +145,5 @@ class Projection:
         if units >= COEFFICIENT_MAX + 1:
             raise UsageError(
                 f"{DIVERGED}. If a change of {units * 2.0**-self.fraction_bits:.0f} is "
-                "correct, scale the data, or give `qres swarm create` "
-                f"{self._exact_option}a --range well above it")
+                "correct, scale the data, or give `qres swarm create` a --range well "
+                "above it, or no option that rounds, such as --bits")

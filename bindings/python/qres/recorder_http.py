@@ -12,9 +12,12 @@ import ssl
 import time
 from collections.abc import Callable
 from contextlib import closing, suppress
+from typing import Union
 from urllib.parse import urlsplit
 
 from .errors import SwarmConnectionError, SwarmTimeoutError, UsageError
+
+Body = Union[bytes, list[memoryview]]  # the binary form is sent in parts
 
 RESPONSE_S = 30.0  # allowed for a response that is due
 RESTART_S = 60.0  # allowed for a restart if the call has no timeout
@@ -22,6 +25,7 @@ TIMEOUT_MIN_S = 0.001  # with 0, the recorder would keep an abandoned change for
 RETRY_INTERVAL_S = 0.25
 RETRY_INTERVAL_MAX_S = 5.0
 RESPONSE_SIZE_MAX = 16 << 20
+MODEL_SIZE_MAX = 8 << 26  # which a binary response may add
 # The second occurs if localhost also names ::1, but IPv6 is disabled.
 NOT_LISTENING = (errno.ECONNREFUSED, errno.EADDRNOTAVAIL)
 BINARY_TYPE = "application/vnd.qres.model"
@@ -73,7 +77,7 @@ class RecorderHttp:
         """Lets requests wait this long from now for the recorder to open its port."""
         self._starting_until = time.monotonic() + wait_s
 
-    def request(self, query: str, body: bytes | None, timeout: float | None, *,
+    def request(self, query: str, body: Body | None, timeout: float | None, *,
                 binary: bool = False,
                 before_retry: Callable[[float], None] | None = None
                 ) -> tuple[int, bytes]:
@@ -131,11 +135,13 @@ class RecorderHttp:
                 before_retry(max(retry_until - time.monotonic(), 0))
             interval_s = min(1.1 * interval_s, RETRY_INTERVAL_MAX_S)
 
-    def send(self, query: str, body: bytes | None, wait_s: float | None,
+    def send(self, query: str, body: Body | None, wait_s: float | None,
              binary: bool = False) -> http.client.HTTPConnection:
         """Sends a request. The caller reads the response and closes the connection."""
-        headers = {**self._headers, "Content-Type":
-                   BINARY_TYPE if body and is_binary(body) else "application/json"}
+        headers = {**self._headers, "Content-Type": "application/json"}
+        if isinstance(body, list):
+            headers.update({"Content-Type": BINARY_TYPE,
+                            "Content-Length": str(sum(map(len, body)))})
         if binary:
             headers["Accept"] = BINARY_TYPE
         kind = (http.client.HTTPSConnection if self._is_tls
@@ -154,7 +160,7 @@ class RecorderHttp:
             raise
         return connection
 
-    def exchange(self, query: str, body: bytes | None, wait_s: float | None,
+    def exchange(self, query: str, body: Body | None, wait_s: float | None,
                  binary: bool = False) -> tuple[int, bytes]:
         with closing(self.send(query, body, wait_s, binary)) as connection:
             try:
@@ -162,9 +168,10 @@ class RecorderHttp:
             except ConnectionError:
                 self._was_reached = True
                 raise
-            content = response.read(RESPONSE_SIZE_MAX)
+            size_max = RESPONSE_SIZE_MAX + (MODEL_SIZE_MAX if binary else 0)
+            content = response.read(size_max)
             self._was_reached = True
-            if response.length and len(content) < RESPONSE_SIZE_MAX:
+            if response.length and len(content) < size_max:
                 raise http.client.IncompleteRead(content)
             return response.status, content
 

@@ -20,8 +20,9 @@ import numpy as np
 
 from .block_sums import ClassSums, announce_release
 from .errors import SwarmTimeoutError, UsageError, notify
+from .exact_model import ExactModel
 from .local_arrays import LocalArrays
-from .model_api import EXCLUDED, ChangeConsumed, ModelApi, TrainingEnded
+from .model_api import EXCLUDED, ChangeConsumed, MemberModel, ModelApi, TrainingEnded
 from .projected_model import ProjectedModel, fill
 from .recorder_http import (
     RESPONSE_S,
@@ -43,7 +44,7 @@ from .swarm_results import SwarmHistoryEntry as SwarmHistoryEntry
 from .swarm_results import SwarmModel as SwarmModel
 from .swarm_results import SwarmPolicy as SwarmPolicy
 from .trainer_lease import TrainerLease
-from .weights import flatten, load_weights, unflatten, with_own_statistics
+from .weights import flatten, load_weights, restore, unflatten
 
 Weights = TypeVar("Weights")
 Result = TypeVar("Result")
@@ -136,7 +137,7 @@ class Swarm:
         return self._api.policy
 
     @property
-    def _projected(self) -> ProjectedModel | None:
+    def _projected(self) -> MemberModel | None:
         return self._api.projected
 
     def join(self, like: Weights | None = None,
@@ -188,18 +189,20 @@ class Swarm:
         if wait_s is None:
             wait_s = CATCH_UP_S
         self._http.allow_startup(wait_s)
-        policy, projected = self.policy(), None
-        if policy.projection != "none":
+        policy, saved = self.policy(), None
+        projected: MemberModel | None = None
+        if policy.projection == "arrays":
+            projected = ExactModel(policy, initial)
+            saved = projected.integers - projected.unsaved
+        elif policy.projection != "none":
             projected = ProjectedModel(policy, initial)
-            initial = cast(Weights, with_own_statistics(initial))
-            weights = fill(initial, projected.base)
+            initial = cast(Weights, restore(initial, "own"))
         else:
             vector = flatten(initial)
             if len(vector) != policy.weights:
                 raise UsageError(f"got {len(vector)} weights, but swarm {policy.swarm} "
                                  f"has {policy.weights}; use the same model on all "
                                  "members")
-            weights = unflatten(vector, initial)
         only_reads = (policy == self._policy and self._last_step is None
                       and self._submissions == self._submissions_at_start)
         if only_reads:
@@ -209,11 +212,12 @@ class Swarm:
             with suppress(OSError, HTTPException):
                 self._http.exchange("/start", b"{}", RESPONSE_S)
         model = self._catch_up(projected, wait_s)
-        if model is not None:
-            weights = model.weights_like(initial)
+        weights = (model.weights_like(initial) if model else
+                   fill(initial, projected.base, projected.integers) if projected else
+                   unflatten(vector, initial))
         self._api.policy, self._api.projected = policy, projected
         self._continue_from(model)
-        self._local_arrays.remember(initial)
+        self._local_arrays.remember(initial, saved)
         self._lease_s = FIRST_LEASE_S
         self._ended_at, self._submissions_at_start = None, self._submissions
         if not only_reads:
@@ -271,8 +275,10 @@ class Swarm:
                 metrics: Mapping[str, float] | None = None) -> Weights:
         """Submits weights and waits for the first global model that includes them.
 
-        In a swarm created with `--model`, it submits the projected change since the
-        weights that `start` or `average` last returned, so train from those.
+        In a swarm created with `--model`, train from the weights that `start` or
+        `average` last returned. By default, the step then gives the members' weighted
+        mean, rounded once to the type of each array in the swarm's file. A member that
+        holds a wider type first rounds to that one.
 
         With aggregators, a change counts at most once. If it has expired or may
         already have counted, the call issues a `Notice` and returns the current global
@@ -295,13 +301,14 @@ class Swarm:
         and keeps waiting.
 
         Args:
-            weights: A floating-point array of NumPy, PyTorch or JAX, of any shape, or
-                a list, tuple or dict of them or of numbers. Integer and boolean
-                arrays stay local: they are returned unchanged, with a `Notice` if they
-                change and are not scalar counters. With `--model`, so do
-                plain integers, arrays that `save_weights` marked as local, and the
-                statistics of batch normalisation unless the swarm averages them. With
-                `--vector`, arrays are flattened in row-major order, and dicts in the
+            weights: An array of NumPy, PyTorch or JAX, of any shape, or a list, tuple
+                or dict of them or of numbers. Boolean arrays, plain integers and arrays
+                that `save_weights` marked as local are returned unchanged. So are
+                integer arrays unless steps are exact (see `SwarmPolicy.projection`),
+                and the statistics of batch normalisation in some of those other swarms.
+                A `Notice` names the Boolean and integer arrays that change but are not
+                averaged, except scalar counters. With `--vector`, plain integers are
+                weights, arrays are flattened in row-major order, and dicts in the
                 alphabetical order of their keys.
             error: The model's error, such as its misclassification rate. The swarm
                 reports convergence when the members' errors fall below 0.01.
@@ -321,10 +328,11 @@ class Swarm:
             same dtypes get identical bits. `last` has the step and the digest.
 
         Raises:
-            UsageError: The number of weights is wrong, one is not finite or their
-                norm is over the limit; the recorder is not in a vector swarm or has
-                spent its privacy budget; or another client is waiting with different
-                weights. A `ValueError`.
+            UsageError: The number of weights is wrong, one is not finite or overflows
+                its type, or their change is over the limit; an integer array has
+                changed that the file of an exact swarm lacks; the recorder is not in a
+                vector swarm or has spent its privacy budget; or another client is
+                waiting with different weights. A `ValueError`.
             SwarmTimeoutError: The time ran out. A call with the same weights continues
                 to wait. Without one, a swarm with aggregators withdraws the change
                 after eight steps.
@@ -340,10 +348,9 @@ class Swarm:
         report = self._make_report(loss, examples, metrics)
         if error is not None:
             report["error"] = check_error(error)
-        is_last = self._applied_steps() + 1 == self._last_step
         body = (make_vector_submission(weights) if self._projected is None
-                else self._projected.make_submission(weights, is_last))
-        self._local_arrays.warn_of_changes(weights)
+                else self._projected.make_submission(weights))
+        self._local_arrays.check_changes(weights)
         return self._take_step(weights, {**body, **report}, timeout)
 
     def abstain(self, weights: Weights, timeout: float | None = None) -> Weights:
@@ -372,7 +379,8 @@ class Swarm:
         policy, projected = self._policy, self._projected
         if projected is not None and projected.policy.extended:
             return self._take_step(weights, projected.make_abstention(weights), timeout)
-        body = (projected.make_zero_submission(weights) if projected else
+        body = (projected.make_zero_submission(weights)
+                if isinstance(projected, ProjectedModel) else
                 make_vector_submission(self.last.weights if self.last else weights))
         if policy is not None and policy.weighted:
             body["examples"] = 1
@@ -392,6 +400,8 @@ class Swarm:
         Call it on every member: after `start`, in a `steps` loop or after the loop. It
         applies no step. The result also enters `last.evaluation` and the history.
         Without values, or with `examples=0`, the member counts only for the quorum.
+        With masks, a value counts only if all members of the group report it. That also
+        holds for the loss and the metrics of `average`.
 
         Args:
             metrics: Named numbers, as for `average`.
@@ -580,9 +590,7 @@ class Swarm:
     def _report_omission(self, reason: str) -> None:
         if not (self._projected and self._projected.policy.group):
             notify(f"continuing from the current global model: {reason}")
-            return
-        self._projected.forget_change()
-        if self._omission != without_counts(reason):
+        elif self._omission != without_counts(reason):
             self._omission = without_counts(reason)
             # With the step, Python does not hide a reason that has returned.
             notify(f"step {self._applied_steps() + 1}: continuing from the current "
@@ -693,7 +701,7 @@ class Swarm:
             del report["metrics"]
         return report
 
-    def _catch_up(self, projected: ProjectedModel | None,
+    def _catch_up(self, projected: MemberModel | None,
                   wait_s: float) -> SwarmModel | None:
         deadline = time.monotonic() + wait_s
         while True:
@@ -718,12 +726,12 @@ class Swarm:
         self._continue_from(model)
         if model is not None:
             return model.weights_like(weights)
-        if self._projected:
-            self._projected.reset()
-            return cast(Weights, fill(weights, self._projected.base))
+        if projected := self._projected:
+            projected.reset()
+            return cast(Weights, fill(weights, projected.base, projected.integers))
         return cast(Weights, unflatten(np.zeros_like(flatten(weights)), weights))
 
     def _continue_from(self, model: SwarmModel | None) -> None:
         self.last = model
-        if self._projected and model and model._arrays:
+        if self._projected and model:
             self._projected.continue_from(model._arrays)

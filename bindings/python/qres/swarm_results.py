@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import dataclass, field
 from datetime import datetime
+from functools import cached_property
 from typing import TypeVar, cast
 
 from .errors import UsageError
 from .projected_model import GlobalArrays, fill
-from .weights import Vector, flatten, unflatten
+from .weights import Vector, concatenate, flatten, unflatten
 
 Weights = TypeVar("Weights")
 
@@ -22,12 +24,13 @@ class SwarmPolicy:
         protocol: "committee" for rotating aggregators, or "gossip".
         weights: The number of weights in the model.
         coefficients: The number of values that members exchange in their place.
-        projection: "fixed", or "none" if the coefficients are the weights.
+        projection: "arrays" if steps are exact, "fixed" if changes are projected or
+            rounded, or "none" in a swarm created with `--vector`.
         seed: The seed of the projection, in hexadecimal.
         initial: The digest of the initial weights, in hexadecimal.
         gain: The factor by which a projected change is multiplied.
         fraction_bits: Coefficients are multiples of 2**-fraction_bits, unless `bits`
-            is 64.
+            is 64 or steps are exact.
         masked: Whether the swarm uses secure aggregation.
         step_seconds: The duration of a training step.
         current: Whether the recorder has caught up with its peers.
@@ -38,6 +41,7 @@ class SwarmPolicy:
         paced: Whether steps wait for members that are training.
         waiting: Whether they do so now, or `qres swarm run` supervises this member.
         bits: The number of bits per coefficient of a change; 32 with masked groups.
+            With exact steps it is 0, or 64 with masks.
         has_sums: Whether this member's class sums are waiting for the only step.
         extended: Whether members can abstain, evaluate and report metrics.
         early_steps: Whether a step begins as soon as the previous one is certified.
@@ -52,6 +56,9 @@ class SwarmPolicy:
         group_id: The lowest node number that the group has had, or 0.
         founding_groups: The number of groups that `create` formed, whose `group_id`
             counts from 1. It is 0 in a group that was added later.
+        range: With exact steps and masks, a weight must change by less than this.
+            Otherwise None.
+        resolution: The unit to which such changes are rounded, or None.
     """
 
     swarm: str
@@ -85,6 +92,8 @@ class SwarmPolicy:
     group: tuple[int, ...] = field(default=(), compare=False)
     group_id: int = field(default=0, compare=False)
     founding_groups: int = field(default=0, compare=False)
+    range: float | None = None
+    resolution: float | None = None
 
 
 @dataclass(frozen=True)
@@ -121,7 +130,6 @@ class SwarmModel:
         converged: Whether that error is below 0.01.
         estimate: Whether this is only a joining node's first estimate, which is
             approximate and unverified. `Swarm.average` never returns one.
-        weights: The weights, as a one-dimensional float64 array.
         peer: The number of the node that sent an estimate, or None.
         certified: Whether a quorum of aggregators signed the model. It is false in a
             gossip swarm, where a network partition can produce two models.
@@ -144,15 +152,21 @@ class SwarmModel:
     error: float | None
     converged: bool
     estimate: bool
-    weights: Vector
+    _arrays: GlobalArrays = field(repr=False)
     peer: int | None = None
     certified: bool = False
-    _arrays: GlobalArrays | None = field(default=None, repr=False)  # if projected
+    # The names of the integer arrays. None: `_arrays` is the vector of `--vector`.
+    _integers: Collection[str] | None = field(default=None, repr=False)
     applied_steps: int | None = None
     loss: float | None = None
     metrics: dict[str, float] = field(default_factory=dict)
     abstained: tuple[int, ...] = ()
     evaluation: SwarmEvaluation | None = None
+
+    @cached_property
+    def weights(self) -> Vector:
+        """The weights, as a one-dimensional float64 array. The first use builds it."""
+        return concatenate([array for array in self._arrays if array is not None])
 
     def weights_like(self, template: Weights) -> Weights:
         """Returns the weights with the structure, shapes and dtypes of `template`.
@@ -162,8 +176,8 @@ class SwarmModel:
         Raises:
             UsageError: The template has a different layout.
         """
-        if self._arrays is not None:
-            return cast(Weights, fill(template, self._arrays))
+        if self._integers is not None:
+            return cast(Weights, fill(template, self._arrays, self._integers))
         count = len(flatten(template))
         if count != len(self.weights):
             raise UsageError(f"the template has {count} weights, but the model has "

@@ -14,7 +14,7 @@ import sys
 import zipfile
 import zlib
 from collections import OrderedDict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from fnmatch import fnmatchcase
 from typing import Any, Union
 
@@ -39,6 +39,9 @@ Selection = Union[str, int, Iterable[Union[str, int]]]
 # The comments of an .npz file's members.
 MARKS = {b"qres local": Role.LOCAL, b"qres frozen": Role.FROZEN}
 STATISTIC_MARK = b"qres statistic"
+BFLOAT16_MARK = b"qres bfloat16"
+BFLOAT16 = "bfloat16"  # other types have the names that NumPy gives them
+UNSAVED = "unsaved"  # as the type of an integer array that a file lacks
 BFLOAT16_MAX = np.float32((2 - 2.0**-7) * 2.0**127)
 
 
@@ -65,6 +68,34 @@ def round_to_bfloat16(array: Array) -> Array:
     return np.asarray(bits.view(np.float32).reshape(array.shape))
 
 
+def convert(array: Array, kind: str, keys: Keys) -> Array:
+    """Rounds to a type, ties to even. The result for bfloat16 is float32."""
+    if kind == BFLOAT16 or np.dtype(kind).kind == "f":
+        high = float(BFLOAT16_MAX if kind == BFLOAT16 else np.finfo(kind).max)
+        low = -high
+    else:
+        low, high = np.iinfo(kind).min, np.iinfo(kind).max
+        array = np.asarray(np.rint(array)) if array.dtype.kind == "f" else array
+    for index in (array.argmin(), array.argmax()) if array.size else ():  # or a NaN
+        if not low <= array.flat[index].item() <= high:
+            raise invalid_weight(array, np.unravel_index(index, array.shape), keys,
+                                 f" in the range of {kind}")
+    if kind != BFLOAT16:
+        return array.astype(kind, copy=False)
+    single = array.astype(np.float32, copy=False)
+    if array.itemsize > single.itemsize:  # rounding to odd keeps the next one correct
+        bits = single.view(np.uint32) - (np.abs(single) > np.abs(array))
+        single = np.asarray(bits | (single != array), np.uint32).view(np.float32)
+    return round_to_bfloat16(single)
+
+
+def invalid_weight(array: Array, position: Keys, keys: Keys,
+                   limit: str = "") -> UsageError:
+    where = f"[{', '.join(map(str, position))}]" if position else ""
+    return UsageError(f"{describe(keys)}{where} is {array[position]}: expected a "
+                      f"finite number{limit}; check whether training has diverged")
+
+
 def is_integer_array(value: Any) -> bool:
     if is_tensor(value):
         return not (value.is_floating_point() or value.is_complex())
@@ -79,11 +110,15 @@ def no_weights(weights: Any) -> UsageError:
             "get_parameters from NumPyClient; save the model's own weights, such as "
             "[t.numpy() for t in model.state_dict().values()] or model.get_weights()")
     return UsageError("got 0 weights: expected floating-point arrays; integer arrays "
-                      "stay local")
+                      "stay local unless steps are exact")
 
 
 def describe(keys: Keys) -> str:
     return "weights" + "".join(f"[{key!r}]" for key in keys)
+
+
+def name_of(keys: Keys) -> str:
+    return ".".join(map(str, keys))
 
 
 def leaves(value: Any, keys: Keys = ()) -> Iterator[tuple[Keys, Any]]:
@@ -98,11 +133,20 @@ def leaves(value: Any, keys: Keys = ()) -> Iterator[tuple[Keys, Any]]:
         yield keys, value
 
 
-def entries(weights: Any) -> Iterator[tuple[Keys, Any]]:
-    """Yields all entries except booleans, integer arrays and JAX's random keys."""
+def entries(weights: Any, integers: Collection[str] = ()) -> Iterator[tuple[Keys, Any]]:
+    """Omits booleans, JAX's random keys, and integer arrays that are not named."""
     return ((keys, value) for keys, value in leaves(weights)
-            if not (is_integer_array(value) or isinstance(value, (bool, np.bool_))
+            if not ((is_integer_array(value) and name_of(keys) not in integers)
+                    or isinstance(value, (bool, np.bool_))
                     or (is_jax_array(value) and value.dtype.name.startswith("key<"))))
+
+
+def integer_entries(weights: Any) -> dict[str, tuple[Keys, Any]]:
+    """Returns the integers and integer arrays by name, in order, without booleans."""
+    found = {name_of(keys): (keys, value) for keys, value in leaves(weights)
+             if (is_integer_array(value) or isinstance(value, numbers.Integral))
+             and "bool" not in str(getattr(value, "dtype", type(value)))}
+    return {name: found[name] for name in sorted(found, key=sort_key)}
 
 
 def replace_entries(value: Any, new: Mapping[Keys, Any], keys: Keys = ()) -> Any:
@@ -127,8 +171,8 @@ def replace_entries(value: Any, new: Mapping[Keys, Any], keys: Keys = ()) -> Any
     return value.copy() if isinstance(value, np.ndarray) else value
 
 
-def to_array(value: Any, keys: Keys, finite: bool = True) -> Array:
-    """Returns an entry as a floating-point array, which may share its memory.
+def to_array(value: Any, keys: Keys, finite: bool = True, kinds: str = "f") -> Array:
+    """Returns an entry as an array of one of these kinds, which may share its memory.
 
     NumPy lacks bfloat16, which therefore becomes float32.
     """
@@ -139,7 +183,7 @@ def to_array(value: Any, keys: Keys, finite: bool = True) -> Array:
             array = np.asarray(value.detach().cpu().float().numpy())
     elif is_bfloat16(value):
         array = np.asarray(value).astype(np.float32)
-    elif is_jax_array(value):
+    elif is_jax_array(value) or ("i" in kinds and isinstance(value, numbers.Integral)):
         array = np.asarray(value)
     elif isinstance(value, (np.ndarray, np.floating)):
         array = np.asarray(np.ma.filled(value, np.nan) if value.dtype.kind == "f"
@@ -153,14 +197,11 @@ def to_array(value: Any, keys: Keys, finite: bool = True) -> Array:
         remedy = ("pass its state_dict()" if hasattr(value, "state_dict") else
                   "expected a number, an array, or a list, tuple or dict of them")
         raise UsageError(f"{describe(keys)} has type {type(value).__name__}: {remedy}")
-    if array.dtype.kind != "f":
+    if array.dtype.kind not in kinds:
         raise UsageError(f"{describe(keys)} has dtype {array.dtype}: expected floating "
                          "point; convert it or leave it out")
     if finite and not np.isfinite(array).all():
-        position = tuple(np.argwhere(~np.isfinite(array))[0]) if array.ndim else ()
-        where = f"[{', '.join(map(str, position))}]" if position else ""
-        raise UsageError(f"{describe(keys)}{where} is {array[position]}: expected a "
-                         "finite number; check whether training has diverged")
+        raise invalid_weight(array, tuple(np.argwhere(~np.isfinite(array))[0]), keys)
     return array
 
 
@@ -170,7 +211,7 @@ def from_array(array: Array, like: Any) -> Any:
         array = round_to_bfloat16(array)
     if is_tensor(like):
         native = array.dtype.newbyteorder("=")
-        return like.new_tensor(array.astype(native, order="C", copy=False))
+        return like.new_tensor(array.astype(native, "C", copy=not array.flags.aligned))
     if isinstance(like, np.ndarray):
         return array.astype(like.dtype)
     if is_jax_array(like):
@@ -179,7 +220,8 @@ def from_array(array: Array, like: Any) -> Any:
         return sys.modules["jax"].device_put(array.astype(like.dtype), place)
     if is_bfloat16(like):
         return array.astype(like.dtype)[()]
-    return type(like)(array) if isinstance(like, np.floating) else float(array)
+    is_typed = isinstance(like, np.floating) or array.dtype.kind != "f"
+    return type(like)(array) if is_typed else float(array)
 
 
 def concatenate(arrays: Sequence[Array]) -> Vector:
@@ -210,68 +252,81 @@ def sort_key(name: str) -> tuple[bytes, bytes]:
 
 def selects(pattern: str, keys: Keys) -> bool:
     """Whether the pattern matches an array, or a layer that contains it."""
-    name = ".".join(map(str, keys))
+    name = name_of(keys)
     return (name in (pattern, f"arr_{pattern}") or fnmatchcase(name, pattern)
             or fnmatchcase(name, f"{pattern}[./]*"))
 
 
-def integer_items(weights: Any) -> dict[str, Array]:
-    """Returns the integers of a list, without which its positions would shift."""
-    items = (weights.items() if isinstance(weights, Mapping) else
-             enumerate(weights) if isinstance(weights, (list, tuple)) else ())
-    return {str(key): np.asarray(item.cpu() if is_tensor(item) else item)
-            for key, item in items if is_unnamed(str(key))
-            and (is_integer_array(item) or isinstance(item, np.integer))}
+def local_items(weights: Any) -> dict[str, Array]:
+    """Returns Boolean arrays, and the NumPy integers that keep a list's positions."""
+    integers = integer_entries(weights)
+    return {name_of(keys): to_array(value, keys, False, "biu")
+            for keys, value in leaves(weights)
+            if (is_integer_array(value) and name_of(keys) not in integers)
+            or (isinstance(value, np.integer) and len(keys) == 1
+                and is_unnamed(name_of(keys)))}
 
 
 class SharedArrays:
     """The floating-point arrays of a model, in their specified order.
 
-    A tensor that appears under several names, as tied weights do, counts once.
-    Arrays that are named as statistics are included only on request.
+    Such a tensor that appears under several names, as tied weights do, counts once.
+    Arrays that are named as statistics are included only on request, and so are
+    integer arrays and integers, by name.
     """
 
-    def __init__(self, weights: Any, statistics: bool = False,
-                 finite: bool = True) -> None:
+    def __init__(self, weights: Any, statistics: bool = False, finite: bool = True,
+                 integers: Collection[str] = ()) -> None:
+        # numpy.savez() adds a prefix to the positions in a list.
+        integers = {prefix + name.removeprefix("arr_") for name in integers
+                    for prefix in ("", "arr_")}
         found: dict[str, tuple[Keys, Any]] = {}
-        for keys, value in entries(weights):
-            name = ".".join(map(str, keys))
+        for keys, value in entries(weights, integers):
+            name = name_of(keys)
             if name in found:
                 raise UsageError(f"{describe(found[name][0])} and {describe(keys)} "
                                  f"both have the name {name!r}; rename one of them")
-            if not (isinstance(value, numbers.Integral)
-                    or (named_statistic(name) and not statistics)):
+            if name in integers or not (isinstance(value, numbers.Integral)
+                                        or (named_statistic(name) and not statistics)):
                 found[name] = keys, value
         self.names: list[str] = []
+        self.keys: list[Keys] = []
         self.arrays: list[Array] = []
         self.in_bfloat16: set[int] = set()  # indices
         self._weights = weights
         self._places: dict[object, list[tuple[Keys, Any]]] = {}
         for name in sorted(found, key=sort_key):
-            self._add(name, *found[name], finite)
+            self._add(name, *found[name], finite, name in integers)
         self.size = sum(array.size for array in self.arrays)
 
     @classmethod
-    def matching(cls, weights: Any, count: int, finite: bool = True) -> SharedArrays:
+    def matching(cls, weights: Any, count: int, finite: bool = True,
+                 integers: Collection[str] = ()) -> SharedArrays:
         """Includes the named statistics if `count` arrays require them."""
-        shared = cls(weights, False, finite)
-        return shared if len(shared.arrays) >= count else cls(weights, True, finite)
+        shared = cls(weights, False, finite, integers)
+        return (shared if len(shared.arrays) >= count
+                else cls(weights, True, finite, integers))
 
-    def _add(self, name: str, keys: Keys, value: Any, finite: bool) -> None:
-        array = to_array(value, keys, finite)
+    def _add(self, name: str, keys: Keys, value: Any, finite: bool,
+             is_integer: bool) -> None:
+        array = to_array(value, keys, finite, "fiu" if is_integer else "f")
         size = value.element_size() if is_tensor(value) else array.itemsize
-        if size not in (2, 4, 8):
+        if size not in (2, 4, 8) and array.dtype.kind == "f":
             raise UsageError(f"{describe(keys)} has dtype {value.dtype}: expected "
                              "bfloat16, float16, float32 or float64; convert it to "
                              "float32")
         identity = ((value.device, value.data_ptr(), value.shape, value.stride())
-                    if is_tensor(value) and array.size else name)
+                    if is_tensor(value) and array.size and not is_integer else name)
         if identity not in self._places:
             if is_bfloat16(value):
                 self.in_bfloat16.add(len(self.names))
             self.names.append(name)
+            self.keys.append(keys)
             self.arrays.append(array)
         self._places.setdefault(identity, []).append((keys, value))
+
+    def type_of(self, index: int) -> str:
+        return BFLOAT16 if index in self.in_bfloat16 else self.arrays[index].dtype.name
 
     def select(self, option: str, selection: Selection) -> set[str]:
         """Returns the names of the arrays that `local` or `frozen` selects."""
@@ -286,14 +341,14 @@ class SharedArrays:
         pattern = str(item)
         if not isinstance(item, str) and isinstance(self._weights, (list, tuple)):
             index = int(item) + (len(self._weights) if item < 0 else 0)
-            if str(index) in integer_items(self._weights):
+            if str(index) in local_items(self._weights):
                 return []  # it stays local, but may lie within a range of indices
             pattern = str(index)
         names = [name for name, places in zip(self.names, self._places.values())
                  if any(selects(pattern, keys) for keys, _ in places)]
         if not names:
             raise UsageError(
-                f"{option} entry {item!r} matches no floating-point array; their names "
+                f"{option} entry {item!r} matches no array of numbers; their names "
                 f"run from {self.names[0]!r} to {self.names[-1]!r}")
         return names
 
@@ -310,7 +365,8 @@ class SharedArrays:
     def check_layout(self, arrays: Sequence[Array | None]) -> None:
         """Requires that this model can hold the values of `arrays`.
 
-        It holds them exactly, except that bfloat16 stands for float32.
+        It holds them exactly, except that bfloat16 stands for float32. The range of
+        integers is checked later, by value.
         """
         if len(arrays) != len(self.arrays):
             raise UsageError(
@@ -318,8 +374,8 @@ class SharedArrays:
                 f"{len(arrays)}; use the same model throughout")
         for index, places in enumerate(self._places.values()):
             own, other = self.arrays[index], arrays[index]
-            if other is not None and (own.shape != other.shape
-                                      or own.itemsize < other.itemsize):
+            if other is not None and (own.shape != other.shape or (
+                    other.dtype.kind == "f" and own.itemsize < other.itemsize)):
                 raise UsageError(
                     f"{describe(places[0][0])} is {own.dtype} with shape {own.shape}, "
                     f"but the initial weights have {other.dtype} with shape "
@@ -330,6 +386,8 @@ class SharedArrays:
         self.check_layout(arrays)
         new = {}
         for own, array, places in zip(self.arrays, arrays, self._places.values()):
+            if array is not None and array.dtype.kind != "f":
+                array = convert(array, own.dtype.name, places[0][0])
             value = from_array(own if array is None else array, places[0][1])
             new.update({keys: value for keys, _ in places})
         return replace_entries(self._weights, new)
@@ -339,10 +397,16 @@ class MarkedList(list[Any]):
     """A list that accepts attributes."""
 
 
-def with_marks(weights: Any, marks: Mapping[str, Role],
-               own_statistics: Mapping[Keys, Any]) -> Any:
-    """Attaches both to a container, as PyTorch attaches its metadata."""
-    if not marks and not own_statistics:
+def attach(weights: Any, **notes: Mapping[Any, Any]) -> Any:
+    """Attaches notes on a file to a container, as PyTorch attaches its metadata.
+
+    They are strings and arrays, because torch.load() refuses unknown classes:
+      marks   by name, the name of the array's Role
+      types   by name, the array's type in the file, if the container has another
+      stored  by keys, the file's statistics that were not loaded
+      own     by keys, the member's own entries, for a swarm in which they are local
+    """
+    if not any(notes.values()):
         return weights
     if isinstance(weights, list):
         weights = MarkedList(weights)
@@ -350,27 +414,30 @@ def with_marks(weights: Any, marks: Mapping[str, Role],
         kind = type(type(weights).__name__, (type(weights),), {})
         weights = tuple.__new__(kind, weights)
     elif not isinstance(weights, Mapping):
-        raise UsageError("the only array is local or frozen: expected one to train")
+        if notes["marks"]:
+            raise UsageError("the only array is local or frozen: expected one to train")
+        return weights
     elif not isinstance(weights, OrderedDict):
         weights = OrderedDict(weights)
         if any(is_jax_array(value) for _, value in leaves(weights)):
             vars(weights)["_qres_dict"] = True  # for JAX, the two are different trees
-    # Strings, because torch.load() refuses unknown classes.
-    weights._qres_marks = {name: role.name for name, role in marks.items()}
-    weights._qres_own_statistics = own_statistics
+    weights._qres_notes = notes
     return weights
 
 
+def attached(weights: Any, note: str) -> dict[Any, Any]:
+    return dict(getattr(weights, "_qres_notes", {}).get(note, {}))
+
+
 def marks_of(weights: Any) -> dict[str, Role]:
-    return {name: Role[role]
-            for name, role in getattr(weights, "_qres_marks", {}).items()}
+    return {name: Role[role] for name, role in attached(weights, "marks").items()}
 
 
-def with_own_statistics(weights: Any) -> Any:
-    """Restores the trained statistics of the `like` that load_weights() received."""
-    own = getattr(weights, "_qres_own_statistics", {})
+def restore(weights: Any, note: str) -> Any:
+    """Returns a result of load_weights() with its "stored" or its "own" entries."""
     # The other entries are not copied, so that tied tensors stay tied.
-    return replace_entries(weights, {**dict(entries(weights)), **own})
+    kept = dict(entries(weights))
+    return replace_entries(weights, {**kept, **attached(weights, note)})
 
 
 def save_weights(path: str | os.PathLike[str], weights: Any, *, replace: bool = False,
@@ -381,8 +448,8 @@ def save_weights(path: str | os.PathLike[str], weights: Any, *, replace: bool = 
 
     Args:
         path: The file to write.
-        weights: As for `Swarm.average`. Integer arrays are written only as items of
-            a list, and bfloat16 as float32. The marks of a result of `load_weights`
+        weights: As for `Swarm.average`. Plain integers are not written, and bfloat16
+            is written as float32 with a mark. The marks of a result of `load_weights`
             are kept.
         replace: Whether to overwrite an existing file. A swarm's model cannot be
             rebuilt without its initial weights.
@@ -397,7 +464,9 @@ def save_weights(path: str | os.PathLike[str], weights: Any, *, replace: bool = 
             `local` or `frozen` matches nothing, or an array is in both.
         FileError: The file exists or cannot be written.
     """
-    shared = SharedArrays(weights, statistics=True)
+    shared = SharedArrays(weights, statistics=True, integers=[
+        name for name, (_, value) in integer_entries(weights).items()
+        if is_integer_array(value)])
     if shared.size == 0:
         raise no_weights(weights)
     kept, fixed = shared.select("local", local), shared.select("frozen", frozen)
@@ -406,17 +475,25 @@ def save_weights(path: str | os.PathLike[str], weights: Any, *, replace: bool = 
                          "choose one")
     marks = {**marks_of(weights), **dict.fromkeys(kept, Role.LOCAL),
              **dict.fromkeys(fixed, Role.FROZEN)}
-    if all(name in marks or named_statistic(name) for name in shared.names):
-        raise UsageError("got 0 weights to train: every array is local, frozen or a "
-                         "statistic")
-    arrays = {**dict(zip(shared.names, shared.arrays)), **integer_items(weights)}
+    if all(name in marks for name in shared.names):
+        raise UsageError("got 0 weights to train: every array is local or frozen")
+    arrays = {**dict(zip(shared.names, shared.arrays)), **local_items(weights)}
+    marks.update({name: Role.LOCAL for name in arrays.keys() - set(shared.names)})
+    comments = {name: text for text, role in MARKS.items() for name in marks
+                if marks[name] is role}
+    types = attached(weights, "types")
+    for index, (name, array) in enumerate(zip(shared.names, shared.arrays)):
+        if index in shared.in_bfloat16 or (
+                types.get(name) == BFLOAT16 and array.dtype == np.float32
+                and (round_to_bfloat16(array) == array).all()):
+            comments.setdefault(name, BFLOAT16_MARK)
     if os.path.splitext(path)[1].lower() not in ("", ".npz", ".zip", ".tmp"):
         notify(f"{path}: written in the .npz format, despite its extension")
     try:
         # numpy.savez() would mistake an array named "file" for its own parameter.
         with zipfile.ZipFile(path, "w" if replace else "x") as archive:
             for name in sorted(arrays, key=sort_key):
-                write_array(archive, name, arrays[name], marks.get(name))
+                write_array(archive, name, arrays[name], comments.get(name, b""))
     except FileExistsError:
         raise FileTakenError(
             f"{path}: file exists; pass replace=True to overwrite it") from None
@@ -425,19 +502,18 @@ def save_weights(path: str | os.PathLike[str], weights: Any, *, replace: bool = 
 
 
 def write_array(archive: zipfile.ZipFile, name: str, array: Array,
-                mark: Role | None) -> None:
+                comment: bytes = b"") -> None:
     info = zipfile.ZipInfo(f"{name or 'arr_0'}.npy")
-    info.comment = next((text for text, role in MARKS.items() if role is mark),
-                        STATISTIC_MARK if named_statistic(name) else b"")
+    info.comment = comment or (STATISTIC_MARK if named_statistic(name) else b"")
     with archive.open(info, "w", force_zip64=True) as member:
-        np.save(member, array.astype(array.dtype.newbyteorder("<"), order="C"))
+        np.save(member, array.astype(array.dtype.newbyteorder("<"), "C", copy=False))
 
 
 def read_comments(archive: Any) -> dict[str, bytes]:
     comments = {info.filename.removesuffix(".npy"): info.comment
                 for info in archive.zip.infolist() if info.comment.startswith(b"qres ")}
     for name, text in comments.items():
-        if text not in (*MARKS, STATISTIC_MARK):
+        if text not in (*MARKS, STATISTIC_MARK, BFLOAT16_MARK):
             raise ValueError(f"array {name!r} has the unknown mark {text!r}")
     return comments
 
@@ -445,16 +521,18 @@ def read_comments(archive: Any) -> dict[str, bytes]:
 def load_weights(path: str | os.PathLike[str], like: Any = None) -> Any:
     """Reads the weights in an .npz file, usually for `Swarm.start`.
 
-    The result carries the file's local and frozen marks, which a copy of it loses.
+    The result carries the file's marks and types, which a copy of it loses.
 
     Args:
         path: A file written by `save_weights` or `numpy.savez`.
         like: A model with the same layout, such as a `state_dict`. The result has its
             structure, dtypes and local entries. Without it, the result is a dict of
-            NumPy arrays. Named statistics of batch normalisation count as local
-            unless `save_weights` wrote them or a swarm averaged them. Where they
-            stay local, `Swarm.start` returns those that `like` has trained. Where
-            `like` has bfloat16, the file's values are rounded to nearest even.
+            NumPy arrays. Boolean arrays are local, and so are integer arrays that the
+            file lacks. Named statistics of batch normalisation are loaded if
+            `save_weights` wrote them or a swarm averaged them. In any case,
+            `Swarm.start` returns the swarm's statistics and integer arrays if it
+            averages them, and otherwise those that `like` has trained. Where `like`
+            has bfloat16, the file's values are rounded to nearest even.
 
     Raises:
         UsageError: `like` has a different layout.
@@ -472,17 +550,54 @@ def load_weights(path: str | os.PathLike[str], like: Any = None) -> Any:
     except (ValueError, EOFError, RuntimeError, zipfile.BadZipFile, zlib.error) as bad:
         raise DataError(f"{path}: not a valid .npz file ({bad}); write it with "
                         "qres.save_weights()") from None
-    marks = {name: MARKS[text] for name, text in comments.items() if text in MARKS}
+    marks = {name: MARKS[text].name for name, text in comments.items() if text in MARKS}
+    types = {name: BFLOAT16 for name, text in comments.items() if text == BFLOAT16_MARK}
     if like is None:
-        return with_marks(arrays, marks, {})
-    stored = SharedArrays(arrays, statistics=any(map(named_statistic, comments)))
-    target = SharedArrays.matching(like, len(stored.arrays))
+        return attach(arrays, marks=marks, types=types)
+    plain, stored = SharedArrays(arrays), SharedArrays(arrays, True, finite=False)
+    target = SharedArrays.matching(like, len(stored.arrays), finite=False)
     if len(target.arrays) != len(stored.arrays):  # `like` may have no statistics
-        stored, target = SharedArrays(arrays), SharedArrays(like)
-    weights = target.replace([
-        None if marks.get(name) is Role.LOCAL
-        or (named_statistic(name) and name not in comments) else array
-        for name, array in zip(stored.names, stored.arrays)])
-    marks = {own: marks[name] for own, name in zip(target.names, stored.names)
-             if name in marks}
-    return with_marks(weights, marks, target.trained_statistics())
+        stored, target = plain, SharedArrays(like)
+    notes: dict[str, dict[Any, Any]] = {"marks": {}, "types": {}, "stored": {}}
+    values: list[Array | None] = list(stored.arrays)
+    for index, (own, name) in enumerate(zip(target.names, stored.names)):
+        dtype = types.get(name) or stored.type_of(index)
+        if name in marks:
+            notes["marks"][own] = marks[name]
+        if marks.get(name) == Role.LOCAL.name:
+            values[index] = None
+        elif named_statistic(name) and named_statistic(own) and name not in comments:
+            # The export of a swarm with local statistics has their initial values.
+            notes["stored"][target.keys[index]], values[index] = values[index], None
+        elif dtype != target.type_of(index):
+            notes["types"][own] = dtype
+    weights = target.replace(values)
+    notes["own"] = target.trained_statistics()
+    return attach(load_integers(weights, arrays, marks, notes), **notes)
+
+
+def load_integers(weights: Any, arrays: Mapping[str, Array], marks: Mapping[str, str],
+                  notes: Mapping[str, dict[Any, Any]]) -> Any:
+    """Pairs integers by name, or else by position. Adds to the notes of attach()."""
+    own, new = integer_entries(weights), dict(entries(weights))
+    sources = {name.removeprefix("arr_"): name for name in integer_entries(arrays)}
+    bare_names = [name.removeprefix("arr_") for name in own]
+    if len(own) == len(sources) and sources.keys() != set(bare_names):
+        sources = dict(zip(bare_names, sources.values()))
+    for bare, (name, (keys, value)) in zip(bare_names, own.items()):
+        source = sources.get(bare, "")
+        if source in marks:
+            notes["marks"][name] = marks[source]
+            if marks[source] == Role.LOCAL.name:
+                continue
+        if not source or arrays[source].shape != tuple(np.shape(value)):
+            if is_integer_array(value):
+                notes["types"][name] = UNSAVED
+            continue
+        array, before = arrays[source], to_array(value, keys, False, "iu")
+        new[keys] = from_array(convert(array, before.dtype.name, keys), value)
+        if array.dtype.name != before.dtype.name or not is_integer_array(value):
+            notes["types"][name] = array.dtype.name
+        if not np.array_equal(array, before):
+            notes["own"][keys] = value
+    return replace_entries(weights, new)
