@@ -29,7 +29,7 @@ sys.path.insert(0, str(ROOT / "spec" / "reference"))
 import exact_steps as reference  # noqa: E402
 import numpy as np  # noqa: E402
 import qres  # noqa: E402
-from qres.weights import convert  # noqa: E402
+from qres.weights import convert, write_array  # noqa: E402
 
 PATH = WORK / "initial.npz"
 RANDOM = np.random.RandomState(1)
@@ -155,8 +155,7 @@ def bfloat16_is_rounded_once() -> None:
     values = np.r_[values, -values]
     bits = [reference.round_to(reference.BFLOAT16, Fraction(x)) for x in values]
     with zipfile.ZipFile(PATH, "w") as archive:
-        qres.weights.write_array(archive, "w", np.zeros(len(bits), "f4"),
-                                 b"qres bfloat16")
+        write_array(archive, "w", np.zeros(len(bits), "f4"), "qres bfloat16")
     qres.save_weights(PATH, qres.load_weights(PATH), replace=True)  # keeps the mark
     initial, trained = (reference.make_model([reference.Array(
         b"T", b"b", 2, (len(bits),), each)]) for each in ([0] * len(bits), bits))

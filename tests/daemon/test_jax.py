@@ -83,7 +83,7 @@ def files_restore_every_kind_of_leaf(trial: Trial) -> None:
 
     qres.save_weights(path, create(0.3))
     assert [str(array.dtype) for array in np.load(path).values()] == [
-        "float32", "float16", "float32", "float32", "int32"]
+        "float32", "float16", "float32", "float32", "int32", "bool"]
     assert repr(qres.load_weights(path, create(0))) == repr(create(0.3))
     for dtype in jnp.float8_e4m3fn, jnp.float8_e5m2, jnp.complex64:
         raises(ValueError, "has dtype", qres.save_weights, path, [jnp.ones(2, dtype)])

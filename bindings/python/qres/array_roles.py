@@ -82,15 +82,13 @@ def unnamed_statistics(arrays: Mapping[str, Array]) -> dict[str, Role]:
 def assign_roles(arrays: Mapping[str, Array], marks: Mapping[str, Role],
                  statistics: Statistics) -> list[Role]:
     """Returns the role of each floating-point array; they must be sorted."""
-    if statistics is Statistics.TRAINED:
-        return [marks.get(name, Role.TRAINED) for name in arrays]
     unnamed = ({} if statistics is Statistics.LOCAL_IF_NAMED
                else unnamed_statistics(arrays))
     roles = []
     for name in arrays:
         role = named_statistic(name) or unnamed.get(name)
         if role and statistics is not Statistics.AVERAGED:
-            role = Role.LOCAL
+            role = Role.TRAINED if statistics is Statistics.TRAINED else Role.LOCAL
         roles.append(marks.get(name) or role or Role.TRAINED)
     return roles
 

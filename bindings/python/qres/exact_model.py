@@ -7,17 +7,17 @@ from __future__ import annotations
 
 import hashlib
 import struct
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import numpy as np
 
-from .array_roles import Role, is_unnamed
+from .array_roles import Array, Role, is_unnamed
 from .errors import UsageError
 from .projected_model import GlobalArrays, other_initial
+from .swarm_results import SwarmPolicy
 from .weights import (
     BFLOAT16,
     UNSAVED,
-    Array,
     SharedArrays,
     attached,
     convert,
@@ -27,18 +27,11 @@ from .weights import (
     restore,
 )
 
-if TYPE_CHECKING:
-    from .swarm_results import SwarmPolicy
-
-SECTIONS = "<f8", "<i8", "<f4", "<f2", "<u2"  # the types that a model stores
-FLOAT_SECTIONS = {"float64": 0, "float32": 2, "float16": 3, BFLOAT16: 4}
-INTEGER_SECTION = 1
-HEADER_SIZE = 56
+# By an array's type, its section and the type in which that stores it.
+SECTIONS = {"float64": (0, "<f8"), "float32": (2, "<f4"), "float16": (3, "<f2"),
+            BFLOAT16: (4, "<u2")}
+INTEGERS = 1, "<i8"
 UINT64_OFFSET = np.uint64(2**63)
-
-
-def section_of(kind: str) -> int:
-    return FLOAT_SECTIONS.get(kind, INTEGER_SECTION)
 
 
 def pack(array: Array, kind: str) -> memoryview:
@@ -48,7 +41,7 @@ def pack(array: Array, kind: str) -> memoryview:
         values = values.view(np.uint32) >> 16
     elif kind == "uint64":
         values = values ^ UINT64_OFFSET
-    return values.astype(SECTIONS[section_of(kind)], copy=False).view(np.uint8).data
+    return values.astype(SECTIONS.get(kind, INTEGERS)[1], copy=False).view("u1").data
 
 
 def unpack(values: Array, kind: str) -> Array:
@@ -56,7 +49,7 @@ def unpack(values: Array, kind: str) -> Array:
         return np.asarray(np.left_shift(values, 16, dtype=np.uint32).view(np.float32))
     if kind == "uint64":
         return np.asarray(values.view("<u8") ^ UINT64_OFFSET)
-    if section_of(kind) == INTEGER_SECTION and kind != "int64":
+    if kind not in SECTIONS and kind != "int64":
         limits = np.iinfo(kind)
         return np.asarray(values.clip(limits.min, limits.max), kind)
     return values
@@ -65,15 +58,13 @@ def unpack(values: Array, kind: str) -> Array:
 class ExactModel:
     """A member's initial weights, and the global model from which it is training.
 
-    Attributes:
-        integers: The names of the model's integer entries.
-        unsaved: Those of them that the swarm's file lacks.
+    `integers` names the integer entries, and `unsaved` those that the file lacks.
     """
 
     def __init__(self, policy: SwarmPolicy, initial: Any) -> None:
         self.policy = policy
         types = attached(initial, "types")
-        self.integers = {name for name, (_, value) in integer_entries(initial).items()
+        self.integers = {name for name, value in integer_entries(initial).items()
                          if is_integer_array(value) or name in types}
         shared = SharedArrays(restore(initial, "stored"), True, False, self.integers)
         self.unsaved = {name for name in types if types[name] == UNSAVED}
@@ -83,14 +74,10 @@ class ExactModel:
         if sizes[0] != policy.weights and named - self.unsaved:
             self.unsaved |= named
             sizes.append(self._lay_out(shared, initial))
-        self._initial_bytes = b"".join(self._pack(shared))
-        identity = hashlib.blake2b(self._initial_bytes, digest_size=32).hexdigest()
-        if identity != policy.initial:
+        self._initial = memoryview(b"".join(self._pack(shared)))
+        if hashlib.blake2b(self._initial, digest_size=32).hexdigest() != policy.initial:
             raise other_initial(policy, sizes, shared)
-        self.base = self._initial = self.rebuild(memoryview(self._initial_bytes))
-
-    def reset(self) -> None:
-        self.base = self._initial
+        self.base = self.origin = self.rebuild(self._initial)
 
     def continue_from(self, base: GlobalArrays) -> None:
         self.base = base
@@ -98,13 +85,12 @@ class ExactModel:
     def rebuild(self, model: memoryview) -> GlobalArrays:
         """Returns views of a model where possible, or raises ValueError."""
         if not model:
-            return self._initial
-        if (len(model) != len(self._initial_bytes)
-                or model[:HEADER_SIZE] != self._header):
+            return self.origin
+        arrays, offset = list(self._frozen), len(self._header)
+        if len(model) != len(self._initial) or model[:offset] != self._header:
             raise ValueError("invalid model")
-        arrays, offset = list(self._frozen), HEADER_SIZE
         for index, kind, size, shape in self._trained:
-            values = np.frombuffer(model, SECTIONS[section_of(kind)], size, offset)
+            values = np.frombuffer(model, SECTIONS.get(kind, INTEGERS)[1], size, offset)
             arrays[index] = unpack(values, kind).reshape(shape)
             offset += values.nbytes
         return arrays
@@ -112,8 +98,8 @@ class ExactModel:
     def make_submission(self, weights: Any) -> dict[str, Any]:
         """The field "change" is a list of buffers, which may be those of `weights`."""
         parts = self._pack(self._read(weights))
-        if self.base is self._initial:  # the recorder may lack it
-            parts.append(memoryview(self._initial_bytes))
+        if self.base is self.origin:  # the recorder may lack it
+            parts.append(self._initial)
         return {"change": parts, "initial": self.policy.initial}
 
     def make_abstention(self, template: Any) -> dict[str, Any]:
@@ -138,7 +124,7 @@ class ExactModel:
         """Sets the header and the roles of the arrays. Returns the weights' number."""
         marks, types = marks_of(initial), attached(initial, "types")
         layout = hashlib.blake2b(b"qres arrays 1", digest_size=32)
-        counts = [0] * len(SECTIONS)
+        counts = [0] * (len(SECTIONS) + 1)
         self._frozen: GlobalArrays = [None] * len(shared.arrays)
         self._trained: list[tuple[int, str, int, tuple[int, ...]]] = []
         for index, (name, array) in enumerate(zip(shared.names, shared.arrays)):
@@ -149,16 +135,15 @@ class ExactModel:
             dtype = np.dtype("float32" if kind == BFLOAT16 else kind).newbyteorder("<")
             element = ((b"b", 2) if kind == BFLOAT16 and not is_frozen
                        else (dtype.kind.encode(), dtype.itemsize))
-            layout.update(b"F" if is_frozen else b"T")
-            layout.update(struct.pack(f"<cBB{array.ndim}Q", *element, array.ndim,
-                                      *array.shape))
+            layout.update((b"F" if is_frozen else b"T") + struct.pack(
+                f"<cBB{array.ndim}Q", *element, array.ndim, *array.shape))
             if is_frozen:
                 values = convert(array, kind, shared.keys[index]).astype(dtype, "C")
-                layout.update(values.ravel().view(np.uint8).data)
+                layout.update(values.ravel().data)
                 self._frozen[index] = values
             else:
-                counts[section_of(kind)] += array.size
+                counts[SECTIONS.get(kind, INTEGERS)[0]] += array.size
                 self._trained.append((index, kind, array.size, array.shape))
-        self._trained.sort(key=lambda array: section_of(array[1]))
+        self._trained.sort(key=lambda array: SECTIONS.get(array[1], INTEGERS))
         self._header = layout.digest() + struct.pack("<5I4x", *counts)
         return sum(counts)

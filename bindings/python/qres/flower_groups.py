@@ -66,8 +66,9 @@ def count_groups(strategy: Any, kind: str, members: int, founders: int,
 
 def configure_all(strategy: Any, kind: str, configure: Any, members: int,
                   *arguments: Any, **keywords: Any) -> list[Any]:
-    """Returns the strategy's message for every member."""
-    with replacing(strategy, f"fraction_{kind}", 1.0):
+    """Returns the strategy's message for every member, unless it samples none."""
+    with replacing(strategy, name := f"fraction_{kind}",
+                   float(getattr(strategy, name) > 0)):
         messages = list(configure(*arguments, **keywords))
     if 0 < len(messages) < members:
         raise Refusal(f"configure_{kind}() of {type(strategy).__name__} selects its "
@@ -110,11 +111,9 @@ def sample_groups(strategy: Any, grid: SwarmGrid, founders: int,
 
     def configure_groups(kind: str, configure: Any, server_round: int, *rest: Any,
                          **keywords: Any) -> list[Any]:
-        if getattr(strategy, f"fraction_{kind}") == 0:
-            return list(configure(server_round, *rest, **keywords))
         messages = configure_all(strategy, kind, configure, grid.members, server_round,
                                  *rest, **keywords)
-        return messages if is_sampled(kind, server_round) else [
+        return messages if not messages or is_sampled(kind, server_round) else [
             each for each in messages if each.metadata.dst_node_id != grid.node_id]
 
     with ExitStack() as stack:

@@ -24,7 +24,7 @@ from .errors import (
 )
 from .exact_model import ExactModel
 from .projected_model import ProjectedModel
-from .recorder_http import TIMEOUT_MIN_S, Body, RecorderHttp, is_binary, read_refusal
+from .recorder_http import TIMEOUT_MIN_S, Body, RecorderHttp, read_refusal
 from .swarm_arguments import START_FIRST
 from .swarm_results import SwarmEvaluation, SwarmHistoryEntry, SwarmModel, SwarmPolicy
 
@@ -209,7 +209,7 @@ class ModelApi:
         if status != 200:
             raise self._read_refusal(status, content)
         with self._reading():
-            if is_binary(content):
+            if content[3:4] == b"\0":  # the top of a u32; JSON has no zero byte
                 end = 4 + int.from_bytes(content[:4], "little")
                 fields = {**json.loads(content[4:end]),
                           "_values": memoryview(content)[end:]}

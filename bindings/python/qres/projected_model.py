@@ -72,16 +72,14 @@ class ProjectedModel:
             raise UsageError(f"swarm {policy.swarm} uses the unknown projection "
                              f"{policy.projection!r}; upgrade the qres package")
         shared, self.roles = identify(policy, initial)
-        arrays = dict(zip(shared.names, shared.arrays))
         self.policy = policy
-        self.digest = policy.initial
         self.projection = Projection(
             bytes.fromhex(policy.seed), policy.weights, policy.coefficients,
             policy.gain, policy.fraction_bits)
-        self._value_type = "<f8" if policy.bits == EXACT_BITS else "<i4"
-        self.names = list(arrays)
+        self._type = np.dtype("<f8" if policy.bits == EXACT_BITS else "<i4")
+        self.names = shared.names
         # Training in place must not alter them.
-        self.initial = [array.copy() for array in arrays.values()]
+        self.initial = [array.copy() for array in shared.arrays]
         self.trained = self._indices(Role.TRAINED)
         self.averaged = self._indices(Role.MEAN, Role.VARIANCE)
         self._zeros = [np.zeros(self.initial[i].shape) for i in self.averaged]
@@ -90,12 +88,9 @@ class ProjectedModel:
         # The arrays in bfloat16, as the script received `base` and as it asked since.
         self._in_bfloat16 = self._asked_bfloat16 = shared.in_bfloat16
         if policy.bits != EXACT_BITS or self._untouched:
-            self._warn_of_trained_variances(arrays)
-        self.reset()
-
-    def reset(self) -> None:
-        zeros = self._encode(np.zeros(self.policy.coefficients))
-        self.continue_from(self.rebuild(zeros))
+            self._warn_of_trained_variances()
+        self._no_change = memoryview(bytes(policy.coefficients * self._type.itemsize))
+        self.base = self.origin = self.rebuild(self._no_change)
 
     def continue_from(self, base: GlobalArrays) -> None:
         self.base, self._in_bfloat16 = base, self._asked_bfloat16
@@ -103,13 +98,13 @@ class ProjectedModel:
     def rebuild(self, values: memoryview) -> GlobalArrays:
         """Returns the model with the coefficients in a response."""
         # The copy is aligned, which makes arithmetic faster.
-        coefficients = np.frombuffer(values, self._value_type).copy()
+        coefficients = np.frombuffer(values, self._type).copy()
         if (len(coefficients) != self.policy.coefficients
                 or not np.isfinite(coefficients).all()):
             raise ValueError("invalid coefficients")
-        origin = [self.initial[i] for i in self.trained] + self._zeros
+        start = [self.initial[i] for i in self.trained] + self._zeros
         arrays = dict(zip(self.trained + self.averaged,
-                          self.projection.rebuild(origin, coefficients)))
+                          self.projection.rebuild(start, coefficients)))
         for i in self.averaged:
             arrays[i] = rebuild_statistic(self.roles[i], self.initial[i], arrays[i])
         return [self.initial[i] if role is Role.FROZEN else arrays.get(i)
@@ -139,18 +134,16 @@ class ProjectedModel:
         if self._untouched and change.any():
             self._warn_of_drift(base, new)
         self._asked_bfloat16 = shared.in_bfloat16
-        return {"change": [self._encode(change)], "initial": self.digest}
+        return {"change": [change.astype(self._type, copy=False).view("u1").data],
+                "initial": self.policy.initial}
 
     def make_abstention(self, template: Any) -> dict[str, Any]:
         shared = SharedArrays.matching(template, len(self.base), finite=False)
         shared.check_layout(self.base)
         self._asked_bfloat16 = shared.in_bfloat16
-        return {"abstain": True, "initial": self.digest}
-
-    def make_zero_submission(self, template: Any) -> dict[str, Any]:
-        self.make_abstention(template)
-        return {"change": [self._encode(np.zeros(self.policy.coefficients))],
-                "initial": self.digest}
+        if self.policy.extended:
+            return {"abstain": True, "initial": self.policy.initial}
+        return {"change": [self._no_change], "initial": self.policy.initial}
 
     def make_sums_submission(self, sums: Array) -> dict[str, Any]:
         """Only permutes the sums and changes signs, which preserves their bound."""
@@ -161,16 +154,13 @@ class ProjectedModel:
                 "with --block-epsilon from zeros of that shape; swarm "
                 f"{self.policy.swarm} has the shape {self.initial[0].shape}")
         change = self.projection.sum_buckets(sums.ravel() * self.projection.signs)
-        return {"change": change.tolist(), "initial": self.digest}
-
-    def _encode(self, values: Array) -> memoryview:
-        return values.astype(self._value_type, copy=False).view(np.uint8).data
+        return {"change": change.tolist(), "initial": self.policy.initial}
 
     def _indices(self, *roles: Role) -> list[int]:
         return [i for i, role in enumerate(self.roles) if role in roles]
 
-    def _warn_of_trained_variances(self, arrays: dict[str, Array]) -> None:
-        found = unnamed_statistics(arrays)
+    def _warn_of_trained_variances(self) -> None:
+        found = unnamed_statistics(dict(zip(self.names, self.initial)))
         names = [self.names[i] for i in self.trained if self.names[i] in found]
         if Role.VARIANCE in map(found.get, names):
             notify(f"arrays {', '.join(names)} look like statistics of batch "

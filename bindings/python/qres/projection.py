@@ -7,14 +7,13 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Iterator, Sequence
-from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
+from .array_roles import Array
 from .errors import UsageError
 
-Array = NDArray[Any]
 Words = NDArray[np.uint32]
 Coefficients = NDArray[np.int64]
 

@@ -35,11 +35,6 @@ class RecorderUnreachable(SwarmConnectionError):
     """No connection was possible, as opposed to an unexpected response."""
 
 
-def is_binary(content: bytes) -> bool:
-    """The binary form starts with a u32 below 2**24, and JSON has no zero byte."""
-    return content[3:4] == b"\0"
-
-
 class RecorderHttp:
     """The address of a recorder. Each request uses a new connection."""
 

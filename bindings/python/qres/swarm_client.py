@@ -376,13 +376,11 @@ class Swarm:
 
     def _skip_step(self, weights: Weights, timeout: float | None = None) -> Weights:
         timeout = self.timeout if timeout is None else check_timeout(timeout)
-        policy, projected = self._policy, self._projected
-        if projected is not None and projected.policy.extended:
-            return self._take_step(weights, projected.make_abstention(weights), timeout)
-        body = (projected.make_zero_submission(weights)
-                if isinstance(projected, ProjectedModel) else
+        body = (self._projected.make_abstention(weights) if self._projected else
                 make_vector_submission(self.last.weights if self.last else weights))
-        if policy is not None and policy.weighted:
+        if "abstain" in body:
+            return self._take_step(weights, body, timeout)
+        if self._policy is not None and self._policy.weighted:
             body["examples"] = 1
         self._api.notify_once(
             "this swarm has no abstentions, so the member submits the unchanged model, "
@@ -727,11 +725,10 @@ class Swarm:
         if model is not None:
             return model.weights_like(weights)
         if projected := self._projected:
-            projected.reset()
             return cast(Weights, fill(weights, projected.base, projected.integers))
         return cast(Weights, unflatten(np.zeros_like(flatten(weights)), weights))
 
     def _continue_from(self, model: SwarmModel | None) -> None:
         self.last = model
-        if self._projected and model:
-            self._projected.continue_from(model._arrays)
+        if projected := self._projected:
+            projected.continue_from(model._arrays if model else projected.origin)

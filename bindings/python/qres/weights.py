@@ -21,6 +21,7 @@ from typing import Any, Union
 import numpy as np
 from numpy.typing import NDArray
 
+from .array_roles import Array as Array
 from .array_roles import Role, is_unnamed, named_statistic
 from .errors import (
     DataError,
@@ -31,15 +32,14 @@ from .errors import (
     notify,
 )
 
-Array = NDArray[Any]
 Vector = NDArray[np.float64]
 Keys = tuple[Any, ...]  # the dict keys and list indices that lead to an entry
 Selection = Union[str, int, Iterable[Union[str, int]]]
 
 # The comments of an .npz file's members.
-MARKS = {b"qres local": Role.LOCAL, b"qres frozen": Role.FROZEN}
-STATISTIC_MARK = b"qres statistic"
-BFLOAT16_MARK = b"qres bfloat16"
+LOCAL_MARK, FROZEN_MARK = "qres local", "qres frozen"
+STATISTIC_MARK, BFLOAT16_MARK = "qres statistic", "qres bfloat16"
+MARKS = {LOCAL_MARK: Role.LOCAL, FROZEN_MARK: Role.FROZEN}
 BFLOAT16 = "bfloat16"  # other types have the names that NumPy gives them
 UNSAVED = "unsaved"  # as the type of an integer array that a file lacks
 BFLOAT16_MAX = np.float32((2 - 2.0**-7) * 2.0**127)
@@ -78,8 +78,10 @@ def convert(array: Array, kind: str, keys: Keys) -> Array:
         array = np.asarray(np.rint(array)) if array.dtype.kind == "f" else array
     for index in (array.argmin(), array.argmax()) if array.size else ():  # or a NaN
         if not low <= array.flat[index].item() <= high:
-            raise invalid_weight(array, np.unravel_index(index, array.shape), keys,
-                                 f" in the range of {kind}")
+            where = list(map(int, np.unravel_index(index, array.shape))) or ""
+            raise UsageError(
+                f"{describe(keys)}{where} is {array.flat[index]}: expected a finite "
+                f"number in the range of {kind}; check whether training has diverged")
     if kind != BFLOAT16:
         return array.astype(kind, copy=False)
     single = array.astype(np.float32, copy=False)
@@ -87,13 +89,6 @@ def convert(array: Array, kind: str, keys: Keys) -> Array:
         bits = single.view(np.uint32) - (np.abs(single) > np.abs(array))
         single = np.asarray(bits | (single != array), np.uint32).view(np.float32)
     return round_to_bfloat16(single)
-
-
-def invalid_weight(array: Array, position: Keys, keys: Keys,
-                   limit: str = "") -> UsageError:
-    where = f"[{', '.join(map(str, position))}]" if position else ""
-    return UsageError(f"{describe(keys)}{where} is {array[position]}: expected a "
-                      f"finite number{limit}; check whether training has diverged")
 
 
 def is_integer_array(value: Any) -> bool:
@@ -141,9 +136,9 @@ def entries(weights: Any, integers: Collection[str] = ()) -> Iterator[tuple[Keys
                     or (is_jax_array(value) and value.dtype.name.startswith("key<"))))
 
 
-def integer_entries(weights: Any) -> dict[str, tuple[Keys, Any]]:
+def integer_entries(weights: Any) -> dict[str, Any]:
     """Returns the integers and integer arrays by name, in order, without booleans."""
-    found = {name_of(keys): (keys, value) for keys, value in leaves(weights)
+    found = {name_of(keys): value for keys, value in leaves(weights)
              if (is_integer_array(value) or isinstance(value, numbers.Integral))
              and "bool" not in str(getattr(value, "dtype", type(value)))}
     return {name: found[name] for name in sorted(found, key=sort_key)}
@@ -200,8 +195,8 @@ def to_array(value: Any, keys: Keys, finite: bool = True, kinds: str = "f") -> A
     if array.dtype.kind not in kinds:
         raise UsageError(f"{describe(keys)} has dtype {array.dtype}: expected floating "
                          "point; convert it or leave it out")
-    if finite and not np.isfinite(array).all():
-        raise invalid_weight(array, tuple(np.argwhere(~np.isfinite(array))[0]), keys)
+    if finite and array.dtype.kind == "f":
+        convert(array, f"float{8 * min(array.itemsize, 8)}", keys)  # only to check it
     return array
 
 
@@ -218,10 +213,9 @@ def from_array(array: Array, like: Any) -> Any:
         # Committing an array to a device would make jit compile its functions again.
         place = like.sharding if getattr(like, "committed", True) else None
         return sys.modules["jax"].device_put(array.astype(like.dtype), place)
-    if is_bfloat16(like):
-        return array.astype(like.dtype)[()]
-    is_typed = isinstance(like, np.floating) or array.dtype.kind != "f"
-    return type(like)(array) if is_typed else float(array)
+    is_typed = is_bfloat16(like) or (isinstance(like, np.number)
+                                     and like.dtype.kind == array.dtype.kind)
+    return array.astype(like.dtype)[()] if is_typed else array.item()
 
 
 def concatenate(arrays: Sequence[Array]) -> Vector:
@@ -255,16 +249,6 @@ def selects(pattern: str, keys: Keys) -> bool:
     name = name_of(keys)
     return (name in (pattern, f"arr_{pattern}") or fnmatchcase(name, pattern)
             or fnmatchcase(name, f"{pattern}[./]*"))
-
-
-def local_items(weights: Any) -> dict[str, Array]:
-    """Returns Boolean arrays, and the NumPy integers that keep a list's positions."""
-    integers = integer_entries(weights)
-    return {name_of(keys): to_array(value, keys, False, "biu")
-            for keys, value in leaves(weights)
-            if (is_integer_array(value) and name_of(keys) not in integers)
-            or (isinstance(value, np.integer) and len(keys) == 1
-                and is_unnamed(name_of(keys)))}
 
 
 class SharedArrays:
@@ -309,7 +293,7 @@ class SharedArrays:
 
     def _add(self, name: str, keys: Keys, value: Any, finite: bool,
              is_integer: bool) -> None:
-        array = to_array(value, keys, finite, "fiu" if is_integer else "f")
+        array = to_array(value, keys, finite, "fiub" if is_integer else "f")
         size = value.element_size() if is_tensor(value) else array.itemsize
         if size not in (2, 4, 8) and array.dtype.kind == "f":
             raise UsageError(f"{describe(keys)} has dtype {value.dtype}: expected "
@@ -340,16 +324,13 @@ class SharedArrays:
                              "pattern such as 'encoder.*', or a list index")
         pattern = str(item)
         if not isinstance(item, str) and isinstance(self._weights, (list, tuple)):
-            index = int(item) + (len(self._weights) if item < 0 else 0)
-            if str(index) in local_items(self._weights):
-                return []  # it stays local, but may lie within a range of indices
-            pattern = str(index)
+            pattern = str(int(item) + (len(self._weights) if item < 0 else 0))
         names = [name for name, places in zip(self.names, self._places.values())
                  if any(selects(pattern, keys) for keys, _ in places)]
         if not names:
             raise UsageError(
-                f"{option} entry {item!r} matches no array of numbers; their names "
-                f"run from {self.names[0]!r} to {self.names[-1]!r}")
+                f"{option} entry {item!r} matches no array; their names run from "
+                f"{self.names[0]!r} to {self.names[-1]!r}")
         return names
 
     def trained_statistics(self) -> dict[Keys, Any]:
@@ -401,9 +382,9 @@ def attach(weights: Any, **notes: Mapping[Any, Any]) -> Any:
     """Attaches notes on a file to a container, as PyTorch attaches its metadata.
 
     They are strings and arrays, because torch.load() refuses unknown classes:
-      marks   by name, the name of the array's Role
+      marks   by name, the local and frozen marks
       types   by name, the array's type in the file, if the container has another
-      stored  by keys, the file's statistics that were not loaded
+      stored  by keys, the file's statistics and integers that were not loaded
       own     by keys, the member's own entries, for a swarm in which they are local
     """
     if not any(notes.values()):
@@ -430,7 +411,7 @@ def attached(weights: Any, note: str) -> dict[Any, Any]:
 
 
 def marks_of(weights: Any) -> dict[str, Role]:
-    return {name: Role[role] for name, role in attached(weights, "marks").items()}
+    return {name: MARKS[mark] for name, mark in attached(weights, "marks").items()}
 
 
 def restore(weights: Any, note: str) -> Any:
@@ -464,36 +445,35 @@ def save_weights(path: str | os.PathLike[str], weights: Any, *, replace: bool = 
             `local` or `frozen` matches nothing, or an array is in both.
         FileError: The file exists or cannot be written.
     """
-    shared = SharedArrays(weights, statistics=True, integers=[
-        name for name, (_, value) in integer_entries(weights).items()
-        if is_integer_array(value)])
+    # NumPy's integers are local, but without them the positions in a list would shift.
+    integers = {name_of(keys): value for keys, value in leaves(weights)
+                if is_integer_array(value) or (isinstance(value, np.integer)
+                                               and is_unnamed(name_of(keys[:1])))}
+    shared = SharedArrays(weights, statistics=True, integers=integers)
     if shared.size == 0:
         raise no_weights(weights)
     kept, fixed = shared.select("local", local), shared.select("frozen", frozen)
     if kept & fixed:
         raise UsageError(f"array {min(kept & fixed)!r} is both local and frozen; "
                          "choose one")
-    marks = {**marks_of(weights), **dict.fromkeys(kept, Role.LOCAL),
-             **dict.fromkeys(fixed, Role.FROZEN)}
-    if all(name in marks for name in shared.names):
-        raise UsageError("got 0 weights to train: every array is local or frozen")
-    arrays = {**dict(zip(shared.names, shared.arrays)), **local_items(weights)}
-    marks.update({name: Role.LOCAL for name in arrays.keys() - set(shared.names)})
-    comments = {name: text for text, role in MARKS.items() for name in marks
-                if marks[name] is role}
+    marks = {**attached(weights, "marks"), **dict.fromkeys(kept, LOCAL_MARK),
+             **dict.fromkeys(fixed, FROZEN_MARK)}
     types = attached(weights, "types")
     for index, (name, array) in enumerate(zip(shared.names, shared.arrays)):
-        if index in shared.in_bfloat16 or (
-                types.get(name) == BFLOAT16 and array.dtype == np.float32
-                and (round_to_bfloat16(array) == array).all()):
-            comments.setdefault(name, BFLOAT16_MARK)
+        if array.dtype.kind == "b" or isinstance(integers.get(name), np.integer):
+            marks[name] = LOCAL_MARK
+        elif index in shared.in_bfloat16 or (types.get(name) == BFLOAT16 and (
+                array.itemsize == 4 and (round_to_bfloat16(array) == array).all())):
+            marks.setdefault(name, BFLOAT16_MARK)
+    if all(marks.get(name) in MARKS for name in shared.names):
+        raise UsageError("got 0 weights to train: every array is local or frozen")
     if os.path.splitext(path)[1].lower() not in ("", ".npz", ".zip", ".tmp"):
         notify(f"{path}: written in the .npz format, despite its extension")
     try:
         # numpy.savez() would mistake an array named "file" for its own parameter.
         with zipfile.ZipFile(path, "w" if replace else "x") as archive:
-            for name in sorted(arrays, key=sort_key):
-                write_array(archive, name, arrays[name], comments.get(name, b""))
+            for name, array in zip(shared.names, shared.arrays):
+                write_array(archive, name, array, marks.get(name, ""))
     except FileExistsError:
         raise FileTakenError(
             f"{path}: file exists; pass replace=True to overwrite it") from None
@@ -501,16 +481,22 @@ def save_weights(path: str | os.PathLike[str], weights: Any, *, replace: bool = 
         raise FileError(f"{path}: cannot write: {failure.strerror}") from None
 
 
+def may_be_local(name: str, array: Array) -> bool:
+    """Whether an array is local in some swarms, even without a mark."""
+    return array.dtype.kind in "iu" or named_statistic(name) is not None
+
+
 def write_array(archive: zipfile.ZipFile, name: str, array: Array,
-                comment: bytes = b"") -> None:
+                mark: str = "") -> None:
     info = zipfile.ZipInfo(f"{name or 'arr_0'}.npy")
-    info.comment = comment or (STATISTIC_MARK if named_statistic(name) else b"")
+    mark = mark or (STATISTIC_MARK if may_be_local(name, array) else "")
+    info.comment = mark.encode()
     with archive.open(info, "w", force_zip64=True) as member:
         np.save(member, array.astype(array.dtype.newbyteorder("<"), "C", copy=False))
 
 
-def read_comments(archive: Any) -> dict[str, bytes]:
-    comments = {info.filename.removesuffix(".npy"): info.comment
+def read_comments(archive: Any) -> dict[str, str]:
+    comments = {info.filename.removesuffix(".npy"): info.comment.decode("latin-1")
                 for info in archive.zip.infolist() if info.comment.startswith(b"qres ")}
     for name, text in comments.items():
         if text not in (*MARKS, STATISTIC_MARK, BFLOAT16_MARK):
@@ -527,12 +513,11 @@ def load_weights(path: str | os.PathLike[str], like: Any = None) -> Any:
         path: A file written by `save_weights` or `numpy.savez`.
         like: A model with the same layout, such as a `state_dict`. The result has its
             structure, dtypes and local entries. Without it, the result is a dict of
-            NumPy arrays. Boolean arrays are local, and so are integer arrays that the
-            file lacks. Named statistics of batch normalisation are loaded if
-            `save_weights` wrote them or a swarm averaged them. In any case,
-            `Swarm.start` returns the swarm's statistics and integer arrays if it
-            averages them, and otherwise those that `like` has trained. Where `like`
-            has bfloat16, the file's values are rounded to nearest even.
+            NumPy arrays. Integer arrays and named statistics of batch normalisation
+            count as local unless `save_weights` wrote them or a swarm averaged them.
+            From any file, `Swarm.start` returns the swarm's values of those that it
+            averages, and otherwise those that `like` has trained. Where `like` has
+            bfloat16, the file's values are rounded to nearest even.
 
     Raises:
         UsageError: `like` has a different layout.
@@ -550,54 +535,47 @@ def load_weights(path: str | os.PathLike[str], like: Any = None) -> Any:
     except (ValueError, EOFError, RuntimeError, zipfile.BadZipFile, zlib.error) as bad:
         raise DataError(f"{path}: not a valid .npz file ({bad}); write it with "
                         "qres.save_weights()") from None
-    marks = {name: MARKS[text].name for name, text in comments.items() if text in MARKS}
+    marks = {name: text for name, text in comments.items() if text in MARKS}
     types = {name: BFLOAT16 for name, text in comments.items() if text == BFLOAT16_MARK}
     if like is None:
         return attach(arrays, marks=marks, types=types)
+    integers = integer_entries(like)
+    pairs = pair_integers(integers, arrays, marks)
     plain, stored = SharedArrays(arrays), SharedArrays(arrays, True, finite=False)
-    target = SharedArrays.matching(like, len(stored.arrays), finite=False)
-    if len(target.arrays) != len(stored.arrays):  # `like` may have no statistics
-        stored, target = plain, SharedArrays(like)
-    notes: dict[str, dict[Any, Any]] = {"marks": {}, "types": {}, "stored": {}}
-    values: list[Array | None] = list(stored.arrays)
-    for index, (own, name) in enumerate(zip(target.names, stored.names)):
-        dtype = types.get(name) or stored.type_of(index)
-        if name in marks:
-            notes["marks"][own] = marks[name]
-        if marks.get(name) == Role.LOCAL.name:
-            values[index] = None
-        elif named_statistic(name) and named_statistic(own) and name not in comments:
-            # The export of a swarm with local statistics has their initial values.
-            notes["stored"][target.keys[index]], values[index] = values[index], None
-        elif dtype != target.type_of(index):
-            notes["types"][own] = dtype
-    weights = target.replace(values)
-    notes["own"] = target.trained_statistics()
-    return attach(load_integers(weights, arrays, marks, notes), **notes)
-
-
-def load_integers(weights: Any, arrays: Mapping[str, Array], marks: Mapping[str, str],
-                  notes: Mapping[str, dict[Any, Any]]) -> Any:
-    """Pairs integers by name, or else by position. Adds to the notes of attach()."""
-    own, new = integer_entries(weights), dict(entries(weights))
-    sources = {name.removeprefix("arr_"): name for name in integer_entries(arrays)}
-    bare_names = [name.removeprefix("arr_") for name in own]
-    if len(own) == len(sources) and sources.keys() != set(bare_names):
-        sources = dict(zip(bare_names, sources.values()))
-    for bare, (name, (keys, value)) in zip(bare_names, own.items()):
-        source = sources.get(bare, "")
-        if source in marks:
-            notes["marks"][name] = marks[source]
-            if marks[source] == Role.LOCAL.name:
-                continue
-        if not source or arrays[source].shape != tuple(np.shape(value)):
-            if is_integer_array(value):
-                notes["types"][name] = UNSAVED
+    target = SharedArrays.matching(like, len(stored.names) + len(pairs), False, pairs)
+    if len(target.names) != len(stored.names) + len(pairs):  # it may lack statistics
+        stored, target = plain, SharedArrays(like, integers=pairs)
+    values: list[Array | None] = [None] * (len(stored.names) + len(pairs))
+    target.check_layout(values)
+    pairs.update(zip([own for own in target.names if own not in pairs], stored.names))
+    notes: dict[str, dict[Any, Any]] = {
+        "marks": {own: marks[name] for own, name in pairs.items() if name in marks},
+        "types": {own: UNSAVED for own in integers.keys() - pairs.keys()
+                  if is_integer_array(integers[own])},
+        "stored": {}, "own": target.trained_statistics()}
+    for index, own in enumerate(target.names):
+        name, array = pairs[own], arrays[pairs[own]]
+        if marks.get(name) == LOCAL_MARK:
             continue
-        array, before = arrays[source], to_array(value, keys, False, "iu")
-        new[keys] = from_array(convert(array, before.dtype.name, keys), value)
-        if array.dtype.name != before.dtype.name or not is_integer_array(value):
-            notes["types"][name] = array.dtype.name
-        if not np.array_equal(array, before):
-            notes["own"][keys] = value
-    return replace_entries(weights, new)
+        dtype = types.get(name, array.dtype.name)
+        if dtype != target.type_of(index) or np.isscalar(integers.get(own)):
+            notes["types"][own] = dtype
+        if name in comments or not may_be_local(name, array):
+            values[index] = array
+        elif not np.array_equal(array, target.arrays[index]):
+            # The export of a swarm in which they are local has their initial values.
+            notes["stored"][target.keys[index]] = array
+        if own in integers and not np.array_equal(array, target.arrays[index]):
+            notes["own"][target.keys[index]] = integers[own]
+    return attach(target.replace(values), **notes)
+
+
+def pair_integers(own: Mapping[str, Any], arrays: Mapping[str, Array],
+                  marks: Mapping[str, str]) -> dict[str, str]:
+    """Returns the names that a file has for the integer entries of a model."""
+    names = {name.removeprefix("arr_"): name for name in integer_entries(arrays)}
+    sources = [names.get(name.removeprefix("arr_"), "") for name in own]
+    if len(own) == len(names) and not all(sources):
+        sources = list(names.values())  # by position, like the other arrays
+    return {name: source for name, source in zip(own, sources) if source and (
+        marks.get(source) == LOCAL_MARK or arrays[source].shape == np.shape(own[name]))}
