@@ -209,7 +209,7 @@ qres_test(long.training.jax LABELS long:training
           ${Python_EXECUTABLE} ${PROJECT_BINARY_DIR}/jax
           tests/daemon/jax_packages.txt
           tests/daemon/test_jax.py ${PROJECT_BINARY_DIR})
-recorder_tests(extended exact_models python_steps)
+recorder_tests(extended exact_models exact_steps python_steps)
 long_recorder_test(training_guide training test_training_guide.py
   pytorch_network_learns)
 recorder_tests(extended training_guide)
