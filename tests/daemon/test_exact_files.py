@@ -138,7 +138,8 @@ def every_type_gets_its_exact_mean() -> None:
         own = {name: column(2)[name] for name in ("mask", "own")}
         assert bits(members.load("base1.npz")) == bits(column(3) | own)
         assert read_marks(members.directory / "base1.npz") == {
-            **MARKS, "bn.running_var": "qres statistic"}
+            **MARKS, **dict.fromkeys(("bn.running_var", "i8", "u16", "i64", "u64"),
+                                     "qres statistic")}
         for change, message in (
                 ({"i8": zeros["u16"]}, "is uint16[2][3]; convert it to int8[2][3]"),
                 ({"extra": zeros["i8"]}, "unexpected integer array 'extra'"),

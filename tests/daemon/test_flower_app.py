@@ -85,7 +85,9 @@ def check_rounds(report: dict, expected) -> None:
             assert own.keys() == other.keys(), (own, other)
             assert all(np.allclose(own[key], other[key], rtol=1e-11, atol=1e-13)
                        for key in own), (own, other)
-    assert report["arrays"] == {"w": report["central"][-1]["w"], "counts": [0, 1]}
+    count = len(report["central"])
+    assert report["arrays"] == {"w": report["central"][-1]["w"],
+                                "counts": [count, count + 1]}
 
 
 def fedavg_runs_twice_and_survives_failing_clients(trial: Trial) -> None:
@@ -99,10 +101,17 @@ def fedavg_runs_twice_and_survives_failing_clients(trial: Trial) -> None:
     for text in ("[2] qres: warning: round 3: this member abstains, because its "
                  "ClientApp failed to train: the sensor is unplugged",
                  "'many' is left out of the swarm's mean: the swarm carries 8",
-                 "'nan' is left out", "'a_name_of_more_than_24_characters' is left out",
-                 "array 'counts' (int64) keeps its initial values"):
+                 "'nan' is left out", "'a_name_of_more_than_24_characters' is left out"):
         assert text in trial.errors, text
+    assert "counts" not in trial.errors
     assert set(re.findall(r"(\[\d\]).*ROUND", trial.errors)) == {"[0]"}
+
+
+def rounded_swarm_keeps_its_integers(trial: Trial) -> None:
+    create(trial, "rounds=2", "--bits", "64")
+    trial.run([])
+    assert read_results(trial)["arrays"]["counts"] == [0, 1]
+    assert "array 'counts' (int64) keeps its initial values" in trial.errors
 
 
 def strategy_stops_early(trial: Trial) -> None:
@@ -406,7 +415,8 @@ def secure_aggregation_of_flower_is_refused(trial: Trial) -> None:
 
 
 CASES = (fedavg_runs_twice_and_survives_failing_clients,
-         strategy_stops_early, sampled_fedprox_continues_after_a_kill,
+         rounded_swarm_keeps_its_integers, strategy_stops_early,
+         sampled_fedprox_continues_after_a_kill,
          fleet_takes_a_late_member_and_leaves_out_a_slow_one,
          later_runs_report_changes_and_unused_rounds,
          client_that_keeps_failing_is_reported, member_is_compared_with_the_creation,

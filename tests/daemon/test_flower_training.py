@@ -50,8 +50,8 @@ def complete_client_matches_fedavg(trial: Trial) -> None:
                                    config=lambda step: {"rate": 4 * step},
                                    evaluate_config={"split": "test"})
         last = result.history[-1]
-        assert np.allclose(result.parameters[0], initial + 18, atol=0.2)
-        assert np.allclose(result.parameters[4], 0.05, atol=0.01), result.parameters
+        assert np.allclose(result.parameters[0], initial + 18, rtol=1e-6, atol=0)
+        assert (result.parameters[4] == np.float32(0.05)).all(), result.parameters
         assert result.parameters[5] == 3 and result.parameters[5].dtype == np.int64
         assert last.fit_metrics == {"epochs": 1}
         assert last.evaluate_metrics == {"split": "test"}

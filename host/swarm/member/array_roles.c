@@ -64,7 +64,7 @@ void array_roles_write(struct model_array *array) {
         mark = array->is_integer || array->is_named_statistic ? "" : MARK_LOCAL;
     } else if (array->is_bfloat16) {
         mark = MARK_BFLOAT16;
-    } else if (array->is_named_statistic) {
+    } else if (array->is_named_statistic || array->is_integer) {
         mark = MARK_STATISTIC;
     }
     (void)snprintf(array->member->comment, ZIP_COMMENT_SIZE, "%s", mark);
