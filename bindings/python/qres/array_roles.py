@@ -35,6 +35,7 @@ class Statistics(enum.Enum):
     LOCAL_IF_NAMED = enum.auto()
     LOCAL = enum.auto()
     AVERAGED = enum.auto()
+    TRAINED = enum.auto()
 
 
 STATISTICS = {"running_mean": Role.MEAN, "running_var": Role.VARIANCE,
@@ -87,7 +88,7 @@ def assign_roles(arrays: Mapping[str, Array], marks: Mapping[str, Role],
     for name in arrays:
         role = named_statistic(name) or unnamed.get(name)
         if role and statistics is not Statistics.AVERAGED:
-            role = Role.LOCAL
+            role = Role.TRAINED if statistics is Statistics.TRAINED else Role.LOCAL
         roles.append(marks.get(name) or role or Role.TRAINED)
     return roles
 
