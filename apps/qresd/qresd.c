@@ -36,11 +36,23 @@ enum { SIGNALS = 4, OPEN_FILES_WANTED = 32768 };
 static uv_signal_t signals[SIGNALS];
 static pthread_t main_thread;
 
+static bool check_next_protection(const struct settings *next,
+                                  const char *state) {
+    char reason[REASON_SIZE];
+
+    if (!membership_check_protection(next, state, reason, sizeof reason)) {
+        news("%s", reason);
+        return false;
+    }
+    return true;
+}
+
 static bool reserve_next_state(const struct recorder *recorder,
                                const struct settings *next) {
     char *state = state_folder(next->state);
     bool is_reserved =
-        state != NULL && source_set_reserve(next, state) &&
+        state != NULL && check_next_protection(next, state) &&
+        source_set_reserve(next, state) &&
         (next->rules == NULL || rule_set_can_lock(&recorder->rules, state));
 
     free(state);

@@ -269,13 +269,41 @@ def corrupt_masking_state_adds_no_releases(directory):
             (directory / "fleet/masked.roster").unlink(missing_ok=True)
 
 
+def noise_of_a_member_ends_only_on_request(directory):
+    with CommitteeSwarm(BUILD, directory, 4, "--vector", "3", "--round", "60",
+                        "--faults", "1", "--momentum", "0") as swarm:
+        swarm.start(1, "--privacy", "8")
+        swarm.stop(1)
+        done = swarm.run("qresd", "--state", "state1", "--join", "fleet/node-01.join")
+        assert done.returncode == 3 and "`privacy = off`" in done.stderr, done
+        swarm.start(1, "--privacy", "off")
+        assert swarm.node(1)["privacy"] is None
+
+
+def noise_of_a_roster_ends_only_on_request(directory):
+    with CommitteeSwarm(BUILD, directory, 5, "--vector", "3", "--round", "60",
+                        "--epsilon", "8", speed=30) as swarm:
+        swarm.start(1)
+        swarm.qres("swarm", "roster", "fleet", "--epsilon", "off")
+        wait_until(lambda: "its roster adds no noise" in swarm.log(1), "the new roster")
+        assert submit_sum(swarm, 1, [1, 2, 3])[0] == 409
+        assert swarm.request(1, "/api/swarm/stop", "")[0] == 202
+        status, refusal = swarm.request(1, "/api/swarm/start", "")
+        assert (status, refusal["code"]) == (409, "privacy"), refusal
+        assert "--epsilon E" in refusal["message"], refusal
+        swarm.stop(1)
+        swarm.start(1, "--privacy", "off")
+        assert swarm.node(1)["privacy"] is None
+
+
 CASES = [peers_receive_the_full_noise, clips_and_stops_when_the_budget_is_spent,
          sends_nothing_before_the_charge_is_durable, restored_budget_counts_as_spent,
          refuses_a_roster_with_too_little_noise, refuses_too_many_coefficients,
          releases_one_sum_with_the_noise_of_a_block, a_retry_does_not_depend_on_the_sum,
          refuses_blocks_outside_the_proof, a_roster_cannot_change_the_unit,
          backup_before_the_first_update_is_charged, unused_budget_can_change_its_unit,
-         corrupt_masking_state_adds_no_releases]
+         corrupt_masking_state_adds_no_releases,
+         noise_of_a_member_ends_only_on_request, noise_of_a_roster_ends_only_on_request]
 
 if __name__ == "__main__":
     sys.exit(tap.run(CASES, NAMES, fixture=swarm_directory, parallel=6))

@@ -27,7 +27,6 @@ PERIOD_S = 40 if IS_LONG else 24  # of masked rounds; a step of them waits a qua
 LEAD_S = 4  # before the first of them, to find each other
 READINGS = 1100
 NO_PART = "the node publishes no model updates"  # it records, and tells no model
-UNMASKED = "publishes its own model to all nodes"  # no mistake, but worth a word
 
 Nodes = dict[int, dict[str, Any]]
 
@@ -146,7 +145,7 @@ def rosters_that_do_not_count(folder: Path) -> None:
                            *(words or ("--masked", "yes")), "--join",
                            "fleet/node-01.join", "--listen",
                            f"127.0.0.1:{free_ports(1)[0]}", cwd=folder, input="")
-        assert (done.returncode == 0) == (wanted in {"", NO_PART, UNMASKED}), done
+        assert (done.returncode == 0) == (wanted in {"", NO_PART}), done
         assert wanted in done.stderr, done
 
     refuses("masked.roster: cannot read")
@@ -156,6 +155,9 @@ def rosters_that_do_not_count(folder: Path) -> None:
     roster.unlink()
     qres(folder, "swarm", "roster", "fleet")
     refuses("")
+    for words in ("--sync", "1s"), ("--preset", "minimal"):
+        refuses("restore `masked = yes` (--masked yes), or end that with `masked = no`",
+                *words)
     whole = roster.read_bytes()
     roster.write_bytes(whole[:100] + bytes([whole[100] ^ 1]) + whole[101:])
     refuses("the roster (list of participating nodes) is not signed")
@@ -165,7 +167,7 @@ def rosters_that_do_not_count(folder: Path) -> None:
     (memory,) = (folder / "refusing/swarm").glob("*")
     (memory / "masked").write_bytes(b"QRMK")
     refuses(NO_PART)
-    refuses(UNMASKED, "--masked", "no")
+    refuses("", "--masked", "no")
     (memory / "masked").unlink()
     qres(folder, "swarm", "roster", "fleet", "--audit", "25")
     refuses("was created with --audit", "--masked", "yes",

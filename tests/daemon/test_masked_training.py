@@ -252,6 +252,11 @@ def a_late_upload_is_not_charged(swarm: MaskedSwarm) -> None:
 
 
 def removing_the_noise_discards_pending_changes(swarm: MaskedSwarm) -> None:
+    for number in swarm.numbers:
+        swarm.kill(number)
+        swarm.start(number, "--privacy", "off")
+    swarm.finish_step()
+    swarm.finish_step()
     requests = post(swarm, make_changes(swarm, swarm.numbers))
     swarm.qres("swarm", "roster", "fleet", "--epsilon", "off", "--bound", "1")
     swarm.finish_step()

@@ -7,6 +7,7 @@ machine, on a port that was free a moment ago.
 
 from __future__ import annotations
 
+import signal
 import subprocess
 import sys
 from collections.abc import Callable
@@ -55,9 +56,33 @@ def spent_budget_is_silence(node: Node) -> None:
     node.stop()
 
 
-def budget_that_is_left_out_is_told(node: Node) -> None:
-    start(node)
-    node.wait_for_log("`privacy` is now off")
+def noise_ends_only_on_request(node: Node) -> None:
+    for terms in (), ("--preset", "minimal"):
+        start(node, *terms)
+        assert node.process.wait(HANG_LIMIT_S) == 3, terms
+    assert "node 1 of swarm fleet has used differential privacy" in node.log
+    assert "`privacy = EPSILON`" in node.log and "`privacy = off`" in node.log
+    assert "listening on UDP" not in node.log
+    start(node, "--privacy", "off")
+    assert wait_until(lambda: node.status().get("node"), "the node")["privacy"] is None
+    node.stop()
+
+
+def reload_keeps_the_noise(node: Node) -> None:
+    config = node.folder / "qresd.conf"
+    config.write_text("privacy = 8\n")
+    node.start("--config", config.name, "--join", "fleet/node-01.join", "--listen",
+               f"127.0.0.1:{free_ports(1)[0]}")
+    wait_for(node, lambda privacy: privacy["epsilon"] == 8)
+    config.write_text("")
+    node.process.send_signal(signal.SIGHUP)
+    node.wait_for_log("the previous configuration stays in effect")
+    assert "has used differential privacy" in node.log
+    assert node.status()["node"]["privacy"]["epsilon"] == 8
+    config.write_text("privacy = off\n")
+    node.process.send_signal(signal.SIGHUP)
+    wait_until(lambda: node.status().get("node", {}).get("privacy", 0) is None,
+               "a node without noise")
     node.stop()
 
 
@@ -88,8 +113,8 @@ def fixture():
 
 
 CASES = (release_outlives_a_kill, spent_budget_is_silence,
-         budget_that_is_left_out_is_told, terms_without_effect_are_refused,
-         damaged_budget_is_no_new_one)
+         noise_ends_only_on_request, reload_keeps_the_noise,
+         terms_without_effect_are_refused, damaged_budget_is_no_new_one)
 
 if __name__ == "__main__":
     sys.exit(tap.run(CASES, NAMES, fixture=fixture, dependent=True))

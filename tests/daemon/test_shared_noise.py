@@ -135,7 +135,7 @@ def each_share_enters_one_sum(directory: Path, lead_s: float) -> None:
 
         # Without the roster it draws a new update, and the two sums still count.
         group.kill(5)
-        group.start(5, "--post", "x", "--privacy", "8")
+        group.start(5, "--post", "x", "--privacy", "8", "--masked", "no")
         post_rows(group, 5, calm_readings(5, 1100))
         wait_until(lambda: group.node(5)["privacy"]["speaks"], "a noised update")
         assert group.budget(5)[0] == 3
@@ -161,6 +161,15 @@ def a_round_below_the_minimum_is_aborted(directory: Path, lead_s: float) -> None
                   "--epsilon", "7.9", check=True)
         wait_until(lambda: group.node(4)["privacy"]["shared_noise"]["takes_part"],
                    "the new roster")
+
+        # One without noise ends the updates, also of nodes without their own budget.
+        group.run("qres", "swarm", "roster", "fleet", "--round", "16",
+                  "--epsilon", "off", check=True)
+        wait_until(lambda: "its roster adds no noise" in group.log(1), "that roster")
+        later = group.node(1)["round"] + 2 * ROUND_S
+        wait_until(lambda: group.node(1)["round"] > later, "two further rounds")
+        assert group.node(1)["masked"]["own"] is None
+        assert group.node(1)["privacy"]["speaks"] is False
 
 
 def useless_settings_are_reported_first(directory: Path, lead_s: float) -> None:

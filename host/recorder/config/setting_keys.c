@@ -205,7 +205,8 @@ const struct setting_key setting_keys[] = {
      .unset = "off, so no noise is added",
      .details = "The budget is epsilon, above 0 and at most 1000. Requires "
                 "`join`, and does not protect readings sent to a "
-                "neighbourhood."},
+                "neighbourhood. A node that has added noise starts without it "
+                "only with an explicit `off`."},
     {"privacy-delta", "P", TOPIC_PRIVACY, TERM("number", TERMS_DELTA),
      .alias = "delta", .help = "probability of exceeding the budget",
      .unset = "1e-6",
@@ -227,7 +228,8 @@ const struct setting_key setting_keys[] = {
     {"masked", "yes|no", TOPIC_PRIVACY, BOOLEAN, OF(masked),
      .help = "share the model only through secure aggregation",
      .details = "Requires `join`. A swarm from `swarm init` also requires "
-                "`masked.roster` next to the join file."},
+                "`masked.roster` next to the join file. A node that has used "
+                "it starts without it only with an explicit `no`."},
     {"proofs-always", "yes|no", TOPIC_PRIVACY, BOOLEAN, OF(proofs_always),
      .is_shown = is_masked,
      .help = "take part only if every model includes a norm proof, and reject "

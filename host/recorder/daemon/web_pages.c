@@ -118,11 +118,16 @@ void web_peers(const struct web_call *call, struct json *json) {
 static void steer(struct web *web, struct http_exchange *exchange,
                   bool is_member) {
     char text[32];
+    char reason[REASON_SIZE];
     struct json json = {.memory = text, .memory_size = sizeof text};
 
     if (web->config.settings->join_count == 0) {
         http_refuse(exchange, 409, "alone",
                     "no join file is configured; start qresd with --join FILE");
+    } else if (is_member && !membership_check_protection(
+                                web->config.settings, web->config.status->state,
+                                reason, sizeof reason)) {
+        http_refuse(exchange, 409, "privacy", reason);
     } else if (!web->config.steer(web->config.context, is_member)) {
         http_refuse(exchange, 409, "swarm",
                     is_member ? "the node is already running"

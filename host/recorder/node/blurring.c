@@ -31,6 +31,7 @@ static void take_settings(struct blurring *blurring,
     memcpy(blurring->name, file->certificate.swarm, 8);
     qres_store64(blurring->name + 8, file->certificate.serial);
     blurring->own = settings->privacy;
+    blurring->is_named = protection_is_named(settings, "privacy");
     privacy_terms_complete(&blurring->own);
     if (file->privacy.blocks != 0) { /* settings can only tighten these terms */
         struct privacy_terms terms = join_privacy_terms(&file->privacy);
@@ -296,10 +297,13 @@ bool blurring_apply(struct blurring *blurring,
     blurring->is_spent = false;
     blurring->warning[0] = '\0';
     if (!blurring->is_on) {
-        if (access(blurring->path, F_OK) == 0) {
-            news("warning: this node used differential privacy before, but "
-                 "`privacy` is now off: it publishes its weights without "
-                 "noise; set `privacy` again if this is unintended");
+        /* A roster can arrive after membership_check_protection(). */
+        if (!blurring->is_named && access(blurring->path, F_OK) == 0) {
+            news("this node submits no model updates, because "
+                 "it " PROTECTION_NO_NOISE);
+            blurring->mode = BLURRING_SUSPENDED;
+            blurring->is_on = true; /* or its weights would enter a sum */
+            return false;
         }
         return true;
     }

@@ -7,11 +7,8 @@
 #include "recorder_node_private.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
-#include <unistd.h>
 
 #include "base_json.h"
-#include "directories.h"
 #include "hook.h"
 #include "mask_storage.h"
 
@@ -70,19 +67,6 @@ uint64_t masked_void(const struct masked_rounds *masked) {
         count += masked->voids[i];
     }
     return count;
-}
-
-void masked_left(const char *folder) {
-    char *path = path_join(folder, "masked");
-
-    if (path != NULL && access(path, F_OK) == 0) {
-        news(
-            "warning: this node used secure aggregation before, but `masked` "
-            "is now off: it publishes its own model to all nodes, and its "
-            "group waits for it in every round until a new roster (`qres swarm "
-            "roster`) excludes it; set masked = yes if this is unintended");
-    }
-    free(path);
 }
 
 /* Their positions: those of another roster say nothing, and who was asked in

@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "directories.h"
 #include "hook.h"
@@ -616,14 +617,14 @@ void masked_read(struct masked_rounds *masked) {
 
 /* ---- begin and end ------------------------------------------------------- */
 
-static char *find_beside(const char *path, const char *name) {
-    const char *slash = strrchr(path, '/');
-    size_t size = slash == NULL ? 0 : (size_t)(slash - path) + 1;
-    char *found = malloc(size + strlen(name) + 1);
+char *masked_roster_path(const char *join_path) {
+    const char *slash = strrchr(join_path, '/');
+    size_t size = slash == NULL ? 0 : (size_t)(slash - join_path) + 1;
+    char *found = malloc(size + sizeof MASK_ROSTER_NAME);
 
     if (found != NULL) {
-        memcpy(found, path, size);
-        memcpy(found + size, name, strlen(name) + 1);
+        memcpy(found, join_path, size);
+        memcpy(found + size, MASK_ROSTER_NAME, sizeof MASK_ROSTER_NAME);
     }
     return found;
 }
@@ -673,16 +674,13 @@ bool masked_open(struct masked_rounds *masked,
     struct fault fault = {0};
     uint32_t number;
 
-    terms->blurring->is_masked =
-        terms->file->training.is_masked ||
-        (terms->policy->reserved & QRES_POLICY_TRANSITIONS) != 0 ||
-        (terms->settings->masked && terms->file->column_count == 0);
+    terms->blurring->is_masked = protection_has_masked_rounds(
+        terms->settings, terms->file, terms->policy);
     if (!terms->blurring->is_masked) {
-        masked_left(terms->folder);
         return blurring_apply(terms->blurring, NULL);
     }
     take_terms(masked, terms);
-    masked->roster_path = find_beside(terms->join_path, MASK_ROSTER_NAME);
+    masked->roster_path = masked_roster_path(terms->join_path);
     masked->memory_path = path_join(terms->folder, "masked");
     if (masked->roster_path == NULL || masked->memory_path == NULL) {
         news("out of memory");
@@ -702,6 +700,12 @@ bool masked_open(struct masked_rounds *masked,
     }
     if (!masked_apply_roster(masked)) {
         return false;
+    }
+    /* The file tells the next start that this node uses masks. */
+    if (access(masked->memory_path, F_OK) != 0 &&
+        mask_memory_write(&masked->memory, masked->memory_path, &fault) !=
+            QRES_OK) {
+        news("%s: %s", masked->memory_path, fault.reason);
     }
     masked->shown = masked->memory;
     (void)since(masked, &number);

@@ -46,11 +46,13 @@ bool membership_open(struct membership **membership,
                      const struct settings *settings, const char *state,
                      struct hook *hook) {
     struct membership *all = calloc(1, sizeof *all);
-    bool is_right = all != NULL;
+    char reason[REASON_SIZE] = "out of memory";
+    bool is_right = all != NULL && membership_check_protection(
+                                       settings, state, reason, sizeof reason);
 
     *membership = all;
-    if (all == NULL) {
-        news("out of memory");
+    if (!is_right) {
+        news("%s", reason);
     }
     for (size_t i = 0; i < settings->join_count && is_right; i++) {
         struct node_host *node = &all->nodes[all->count++];

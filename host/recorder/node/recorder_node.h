@@ -32,6 +32,12 @@ struct stream_monitor;
 struct membership;
 
 /*
+ * Returns false, with the reason and the remedy, if a node of `state` would end
+ * its earlier noise or masks although the settings do not ask for that.
+ */
+bool membership_check_protection(const struct settings *settings,
+                                 const char *state, char *reason, size_t size);
+/*
  * Joins by the files of the settings; false: it cannot be, which is said. End
  * and free it in any case. `settings` and `hook` must outlive it.
  */

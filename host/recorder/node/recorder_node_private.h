@@ -80,6 +80,7 @@ struct blurring {
     bool is_spent;   /* the same */
     bool has_sum;    /* the node publishes the mean of its group */
     bool has_ended;
+    bool is_named; /* the settings have `privacy`, which may be `off` */
 
     /* In a committee swarm; otherwise `training` is NULL. */
     const struct qres_training *training;
@@ -361,6 +362,20 @@ void submission_convert(struct committee_host *committee);
 bool committee_settings_check(const struct node_host *host,
                               const struct settings *settings);
 
+/* ---- earlier_protection.c ----------------------------------------------- */
+
+#define PROTECTION_NO_NOISE                                                    \
+    "has used differential privacy, but its roster adds no noise; create one " \
+    "with `qres swarm roster DIR --epsilon E`, restore any earlier `privacy` " \
+    "setting, or end the noise with `privacy = off` (--privacy off)"
+
+/* Whether the user has set `privacy` or `masked`, even to `off` or `no`. */
+bool protection_is_named(const struct settings *settings, const char *key);
+/* Whether the policy or the settings select the rounds of spec/masking.md. */
+bool protection_has_masked_rounds(const struct settings *settings,
+                                  const struct join_file *file,
+                                  const struct qres_swarm_policy *policy);
+
 /* ---- committee_status.c ------------------------------------------------- */
 
 /* Sets the fields that differ from those of a gossip swarm. */
@@ -596,8 +611,8 @@ void masked_wake(struct masked_rounds *masked);
 /* Whether the time of the last round is over. */
 bool masked_is_over(const struct masked_rounds *masked);
 
-/* The settings do not have it: says what that means if they had it before. */
-void masked_left(const char *folder);
+/* Returns the allocated path of the roster beside a join file, or NULL. */
+char *masked_roster_path(const char *join_path);
 
 /* masked_answer.c: rounds without a sum. */
 uint64_t masked_void(const struct masked_rounds *masked);
