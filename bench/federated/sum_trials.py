@@ -45,7 +45,9 @@ class Trial:
 
 
 def sum_windows(trial: Trial, windows: Windows) -> Any:
-    return block_sums.class_sums(*windows, trial.block_ms, classes=trial.task.classes)
+    return block_sums.class_sums(*windows.with_timestamps(),
+                                 np.timedelta64(trial.block_ms, "ms"),
+                                 classes=trial.task.classes)
 
 
 def map_members(task: TimedTask, held: int,

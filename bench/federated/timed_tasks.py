@@ -30,6 +30,11 @@ class Windows(NamedTuple):
     def select(self, rows: NDArray[Any]) -> "Windows":
         return Windows(*(column[rows] for column in self))
 
+    def with_timestamps(self) -> tuple[NDArray[Any], ...]:
+        """The first four arguments of class_sums."""
+        return (self.features, self.labels, self.start.astype("M8[ms]"),
+                self.end.astype("M8[ms]"))
+
 
 @dataclass(frozen=True, eq=False)
 class TimedTask:

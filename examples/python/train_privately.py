@@ -34,7 +34,9 @@ def run_member(member: int) -> None:
     is_test = end > end[-1] - 20 * DAY
     own = ~is_test & ((labels - member) % CLASSES < 2)
     alone = qres.class_sums(features[member % len(stations), own], labels[own],
-                            start[own], end[own], block=DAY, classes=CLASSES)
+                            start[own].astype("datetime64[h]"),
+                            end[own].astype("datetime64[h]"),
+                            block=np.timedelta64(1, "D"), classes=CLASSES)
     together = qres.Swarm().average(alone)
 
     def accuracy(model: qres.ClassSums) -> float:

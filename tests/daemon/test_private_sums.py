@@ -14,7 +14,6 @@ import dataclasses
 import os
 import re
 import shutil
-import signal
 import sys
 import warnings
 from unittest import TestCase
@@ -47,9 +46,15 @@ def draw_windows(seed, classes=range(CLASSES), count=150):
     return np.eye(FEATURES)[labels] + random.normal(0, 0.2, (count, FEATURES)), labels
 
 
+def daily(count):
+    """The start, end and block of windows that each have their own day."""
+    days = np.arange(count).astype("M8[D]")
+    return days, days, np.timedelta64(1, "D")
+
+
 def seeded_sums(number, count=150):
     windows = draw_windows(number, (number + np.arange(3)) % CLASSES, count)
-    return qres.class_sums(*windows, range(count), range(count), 1, classes=CLASSES)
+    return qres.class_sums(*windows, *daily(count), classes=CLASSES)
 
 
 class SumsSwarm(SteppedSwarm):
@@ -376,7 +381,7 @@ def only_class_sums_are_accepted(trial):
         raises(qres.UsageError, "unchanged result", client.average,
                dataclasses.replace(sums, matrix=2 * sums.matrix))
         raises(qres.UsageError, "has the shape (6, 10)", client.average,
-               qres.class_sums(np.ones((1, 6)), [0], [0], [0], 1, classes=10))
+               qres.class_sums(np.ones((1, 6)), [0], *daily(1), classes=10))
         assert releases(swarm) == [0] * 4
 
 
@@ -427,21 +432,15 @@ def run_does_not_wait_for_a_revoked_member(trial):
     assert done.returncode == 1 and "would wait 3 days" in done.stderr, done
 
 
-def wrong_blocks_can_be_interrupted_before_the_release(trial):
+def times_without_a_unit_release_nothing(trial):
     qres.save_weights(trial.directory / "initial.npz", np.zeros((2, 2)), replace=True)
     trial.create(4, "--block-epsilon", "1", "--privacy-blocks", "20")
-    trial.start(trial.script("""
-        qres.block_sums.RELEASE_PAUSE_S = 3600
+    trial.run(trial.script("""
         times = 1.79e12 + 86400 * np.arange(300)
         qres.Swarm().average(qres.class_sums(np.ones((300, 2)), [0] * 300, times, times,
-                                             86400, classes=2))
-    """), "-q")
-    for member in range(4):
-        trial.await_message(f"[{member}] qres: releasing in")
-    for part in "300 blocks of length", "only 86.4 s", "the 20 of --privacy-blocks":
-        assert trial.errors.count(part) == 4, part
-    trial.process.send_signal(signal.SIGINT)
-    trial.finish(-signal.SIGINT)
+                                             np.timedelta64(1, "D"), classes=2))
+    """), status=1)
+    assert "a number has no unit" in trial.errors, trial.errors
     assert not list(trial.directory.glob("trial/**/*release"))
 
 
@@ -458,8 +457,7 @@ def masked_swarm_averages_class_sums(trial):
     with MaskedSwarm(BUILD, trial.directory / "swarm", 5, "--vector", "4", "--epsilon",
                      "20", "--privacy-blocks", "50", "--round", "60") as swarm:
         swarm.connect()
-        sums = qres.class_sums([[3, 4]] * 30, [1] * 30, range(30), range(30), 1,
-                               classes=2)
+        sums = qres.class_sums([[3, 4]] * 30, [1] * 30, *daily(30), classes=2)
         for number in swarm.numbers:
             submit(swarm, number, sums)
         swarm.finish_step()
@@ -496,7 +494,8 @@ def load_members():
         print(f"# using seeded data: {directory} not found")
         return [seeded_sums(number) for number in range(16)], *draw_windows(99)
     task = timed_tasks.read_activity(directory).whiten()
-    return ([qres.class_sums(*each, 2560, classes=CLASSES) for each in task.deal(0)],
+    return ([qres.class_sums(*each.with_timestamps(), np.timedelta64(2560, "ms"),
+                             classes=CLASSES) for each in task.deal(0)],
             task.test.features, task.test.labels)
 
 
@@ -546,7 +545,7 @@ CASES = [step_waits_for_everyone_across_restarts, late_member_gets_the_model_for
          leftovers_of_an_older_swarm_refuse_nothing,
          copy_serves_only_its_own_member, status_names_the_missing_sums,
          replacement_keeps_the_data_of_the_others,
-         wrong_blocks_can_be_interrupted_before_the_release,
+         times_without_a_unit_release_nothing,
          run_does_not_wait_for_a_revoked_member]
 MONTHS = [month, lossy_month, slow_month]
 

@@ -36,7 +36,9 @@ def sum_recording(has_target: bool, keeps_crossing: bool) -> np.ndarray:
     start = times[:1 - WINDOW]
     features = [readings[first:first + WINDOW].mean(axis=0) for first in start]
     end = start if keeps_crossing else start + WINDOW - 1
-    return qres.class_sums(features, start % 2, start, end, BLOCK, classes=2).matrix
+    return qres.class_sums(features, start % 2, start.astype("M8[s]"),
+                           end.astype("M8[s]"), np.timedelta64(BLOCK, "s"),
+                           classes=2).matrix
 
 
 def find_refuted(mode: str, keeps_crossing: bool = False) -> list[bool]:

@@ -11,43 +11,33 @@ import datetime
 import math
 import re
 import sys
-import time
 from collections import Counter
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
-from numbers import Integral, Real
-from typing import Any, NamedTuple
+from numbers import Integral
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
-from .errors import UsageError, notify, visible
+from .errors import UsageError, notify
 
 Floats = NDArray[np.float64]
 
 # Between these magnitudes, a sum of squares neither overflows nor loses precision.
 FEATURE_MAX = 1e100
 NORM_MIN = 1e-100
-ROUNDING = 2.0**-50  # so that 0.3 starts a block of 0.1, although 0.3 / 0.1 < 3
 
-RELEASE_PAUSE_S = 10.0  # in which the user can interrupt the only release
-EXCESS_BLOCKS = 10  # times the declared number contradict the declaration
-EPOCH_SECONDS_MAX = 1e11  # in the year 5138, or in 1973 as milliseconds
-TIME_UNITS = (("days", 86400), ("h", 3600), ("min", 60), ("s", 1))
 BOOLEANS = {"true": 1, "false": 0}
 ISO_TIME = re.compile(
     r"(\d{4}-\d\d-\d\d(?:[T ]\d\d(?::\d\d(?::\d\d(?:\.\d{1,6})?)?)?)?)"
     r"(?:(?<=\.\d{6})\d+)? ?(Z|([+-]\d\d):?(\d\d)?)?", re.ASCII)
-
-
-class Origin(NamedTuple):
-    """How a member's sums came about. Only its own user is told."""
-
-    length: str = "unknown length"  # of a block
-    doubt: str = ""  # about the unit of the times
-    windows: int = 0
-    kept: int = 0
+TIME_REFUSAL = (
+    "invalid start or end 'CELL': expected timestamps, because a number has no unit. "
+    'Convert Unix times with np.asarray(times).astype("datetime64[s]") or '
+    'pd.to_datetime(times, unit="s"), where "s" is their unit; add a date to '
+    "durations, and parse text that is not ISO 8601")
 
 
 @dataclass(frozen=True, eq=False)
@@ -65,7 +55,7 @@ class ClassSums:
     classes: tuple[Any, ...]
     # Only class_sums sets it, so that Swarm.average refuses any other matrix.
     blocks: int | None = field(default=None, init=False)
-    _origin: Origin = field(default=Origin(), init=False, repr=False)
+    _summary: str = field(default="", init=False, repr=False)  # for its own user
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "classes", read_classes(self.classes))
@@ -90,14 +80,13 @@ def class_sums(features: Any, labels: Any, start: Any, end: Any, block: Any, *,
                classes: int | Sequence[Any]) -> ClassSums:
     """Sums labelled windows of readings by class, for a swarm with block privacy.
 
-    Time is divided into blocks, counted from 0 or from 1970-01-01. Times with a zone
-    are converted to UTC. The sums of each block are scaled to norm 1, and then added.
+    Time is divided into blocks, counted from 1970-01-01. Times with a zone are
+    converted to UTC. The sums of each block are scaled to norm 1, and then added.
     A window is dropped if it crosses a boundary, or lacks a feature, label or time.
     So is one with an unknown label, a negative length or an unreadable value such as
     "ERR", which causes a `Notice`. One such cell makes pandas keep its whole column as
     text, so text that spells a number or an ISO 8601 timestamp counts as that value.
-    `Swarm.average` prints the numbers of blocks and windows, and then waits 10 s, or
-    its `timeout` if that is less, so that you can interrupt the only release.
+    `Swarm.average` prints the numbers of blocks and windows.
     See [Train privately](../guides/swarm-privacy.md).
 
     Args:
@@ -105,11 +94,11 @@ def class_sums(features: Any, labels: Any, start: Any, end: Any, block: Any, *,
             its window's readings and on public data, so do not standardise it with
             this member's statistics.
         labels: The class of each window.
-        start: The time of each window's first reading: numbers, or timestamps or
-            durations of NumPy, pandas or `datetime`.
+        start: The time of each window's first reading, as `datetime64` or a timestamp
+            of pandas or `datetime`. Numbers are refused, because they have no unit.
         end: The time of each window's last reading, in the same form.
-        block: The length of a block. A number in the unit of `start` if that contains
-            numbers, and otherwise a duration such as `np.timedelta64(1, "D")`.
+        block: The length of a block, as a `timedelta64` such as
+            `np.timedelta64(1, "D")`, or a `timedelta` of pandas or `datetime`.
         classes: All labels of the task, in any order. A number N stands for 0 to
             N - 1. Do not derive them from this member's labels.
 
@@ -118,7 +107,7 @@ def class_sums(features: Any, labels: Any, start: Any, end: Any, block: Any, *,
         any windows, its matrix is zero.
 
     Raises:
-        UsageError: The lengths, types or units of the arguments do not match.
+        UsageError: An argument has the wrong type or length.
     """
     rows, names = read_features(features), read_classes(classes)
     for name, values in ("labels", labels), ("start", start), ("end", end):
@@ -126,7 +115,8 @@ def class_sums(features: Any, labels: Any, start: Any, end: Any, block: Any, *,
             raise UsageError(f"invalid {name} of shape {shape}: expected "
                              f"one value for each of the {len(rows)} windows")
     indices = index_labels(labels, names)
-    blocks, is_inside, times = locate_windows(start, end, block)
+    length = read_block(block)
+    blocks, is_inside = locate_windows(start, end, length)
     kept = is_inside & (indices >= 0) & (np.abs(rows) < FEATURE_MAX).all(axis=1)
     if 4 * kept.sum() < len(rows):
         notify(f"class_sums kept only {kept.sum()} of {len(rows)} windows; the others "
@@ -140,63 +130,18 @@ def class_sums(features: Any, labels: Any, start: Any, end: Any, block: Any, *,
     matrix.flags.writeable = False
     result = ClassSums(matrix, names)
     object.__setattr__(result, "blocks", len(used))
-    object.__setattr__(result, "_origin", Origin(*describe_block(block, times),
-                                                 len(rows), int(kept.sum())))
+    object.__setattr__(result, "_summary", (
+        f"{len(used)} block{'s' * (len(used) != 1)} of {length}, with {kept.sum()} of "
+        f"{len(rows)} windows" + ("" if kept.all() else "; the others are incomplete, "
+                                  "invalid or cross a block's boundary")))
     return result
 
 
-def announce_release(sums: ClassSums, declared: int, timeout: float | None) -> None:
-    """Tells the user what is about to be released, and leaves time to interrupt it.
-
-    Peers can see when a member submits, so the pause does not depend on the warnings.
-    Nor are those a Notice, which a filter could hide or turn into an error.
-    """
-    assert sums.blocks is not None
-    length, doubt, windows, kept = sums._origin
-    pause_s = RELEASE_PAUSE_S if timeout is None else min(timeout, RELEASE_PAUSE_S)
-    lines = [f"the only release covers {sums.blocks} block{'s' * (sums.blocks != 1)} "
-             f"of {length}, with {kept} of {windows} windows"
-             + ("; the others are incomplete, invalid or cross a block's boundary"
-                if kept < windows else "")]
-    if doubt:
-        lines.append(f"warning: {doubt}")
-    if 0 < EXCESS_BLOCKS * declared < sums.blocks:
-        lines.append(f"warning: {sums.blocks} blocks are far more than the {declared} "
-                     "of --privacy-blocks. Epsilon covers only one such block; check "
-                     "that `block` has the unit of the times")
-    if pause_s > 0:
-        lines.append(f"releasing in {pause_s:g} s; if that is not the block that you "
-                     "want to protect, interrupt now (Ctrl-C), which spends no budget")
+def announce_release(sums: ClassSums) -> None:
+    """Not a Notice, which a filter could turn into an error that peers would see."""
     with suppress(AttributeError, OSError, ValueError):  # there is no standard error
-        sys.stderr.write("".join(f"qres: {visible(line)}\n" for line in lines))
+        sys.stderr.write(f"qres: the only release covers {sums._summary}\n")
         sys.stderr.flush()
-    time.sleep(pause_s)
-
-
-def format_seconds(seconds: float) -> str:
-    name, size = next((unit for unit in TIME_UNITS if seconds % unit[1] == 0), ("s", 1))
-    return "1 day" if seconds == 86400 else f"{seconds / size:.10g} {name}"
-
-
-def describe_block(block: Any, times: NDArray[Any]) -> tuple[str, str]:
-    """Returns the length of a block, and any reason to think that it is unintended."""
-    length, second = to_numpy_time(block), np.timedelta64(1, "s")
-    if len(times) == 0:  # nothing has checked `block`
-        return str(block), ""
-    is_duration = isinstance(length, np.timedelta64)
-    length = float(length / second if is_duration else length)
-    text = format_seconds(length) if is_duration else f"length {length:.15g}"
-    typical = float(np.median(np.abs(times / second if is_duration else times / 1.0)))
-    if typical < EPOCH_SECONDS_MAX:
-        return text + ("" if is_duration else
-                       f" ({format_seconds(length)} if the times are seconds)"), ""
-    power = min(3, 1 + int(math.log(typical / EPOCH_SECONDS_MAX, 1000)))
-    unit, real = ("milli", "micro", "nano")[power - 1] + "seconds", length / 1000**power
-    if not is_duration and real >= 1 and (real % 60 == 0 or 60 % real == 0):
-        return f"{text} ({format_seconds(real)} if the times are {unit})", ""
-    return text, (f"times such as {typical:.3g} cannot be seconds since 1970. If they "
-                  f"are {unit}, epsilon covers only {format_seconds(real)}; convert "
-                  "the times or `block`")
 
 
 def cells_of(values: Any) -> NDArray[Any]:
@@ -350,90 +295,67 @@ def parse_timestamp(text: str) -> tuple[Any, bool]:
     return None, False
 
 
-def read_time_cell(cell: Any, is_number: bool) -> tuple[Any, str]:
-    """Returns a time and its form, which is empty if it does not suit the block."""
-    if is_missing(cell) or isinstance(cell, (bool, np.bool_)):
-        return None, ""
-    if is_number:
-        number = math.nan if isinstance(cell, np.timedelta64) else to_number(cell)
-        return (cell if isinstance(cell, np.float32) else number,
-                "numbers" if math.isfinite(number) else "")
+def read_time_cell(cell: Any) -> tuple[Any, str]:
+    """Returns a timestamp and its form, which is empty for anything else."""
     value, has_zone = None, getattr(cell, "tzinfo", None) is not None
     if isinstance(cell, str):
         value, has_zone = parse_timestamp(cell)
-    else:
+    elif not is_missing(cell):
         with suppress(OverflowError):
             value = to_numpy_time(cell)
+    if not isinstance(value, np.datetime64):
+        return None, ""
     # With one fixed unit, the precision of one cell cannot make the others overflow.
-    if isinstance(value, np.datetime64):
-        return (value.astype("M8[us]") - np.datetime64(0, "us"),
-                "timestamps with a zone" if has_zone else "timestamps")
-    if isinstance(value, np.timedelta64):
-        return value.astype("m8[us]"), "durations"
-    return None, ""
+    return value.astype("M8[us]"), "timestamps" + " with a zone" * has_zone
 
 
-def read_time_cells(cells: NDArray[Any], block: Any) -> tuple[NDArray[Any], Any, str]:
-    is_number = not isinstance(to_numpy_time(block), np.timedelta64)
-    read = [read_time_cell(cell, is_number) for cell in cells]
+def read_time_cells(cells: NDArray[Any]) -> tuple[NDArray[Any], Any, str]:
+    read = [read_time_cell(cell) for cell in cells]
     forms = Counter(form for _, form in read if form)
-    form = max(forms, key=forms.__getitem__, default="numbers")
+    form = max(forms, key=forms.__getitem__, default="timestamps")
     if 4 * forms[form] < 3 * sum(forms.values()):
         raise UsageError(f"invalid start or end: found {' and '.join(sorted(forms))}; "
                          "use one form for all")
     known = np.array([each == form for _, each in read], dtype=bool)
-    expected = ("numbers; for timestamps, use a fixed duration" if is_number else
-                "timestamps or durations; for numbers, use a number in their unit")
-    notify_unreadable("times", cells, find_unreadable(
-        cells, known, "invalid start or end 'CELL': this block requires "
-        f"{expected} as the block, and parse text that is not ISO 8601 first"))
-    return np.array([value for value, each in read if each == form]), known, form
-
-
-def read_times(values: Any, block: Any) -> tuple[NDArray[Any], NDArray[np.bool_], str]:
-    """Returns the valid times since the origin of the blocks, their places and form."""
-    times = cells_of(values)
-    if times.dtype.kind in "iufmM":
-        known = np.isfinite(times) & ~mask_of(values)
-        times = times[known]
-        form = {"m": "durations", "M": "timestamps"}.get(times.dtype.kind, "numbers")
-    else:
-        cells = np.where(mask_of(values), np.array(None), times.astype(object))
-        times, known, form = read_time_cells(cells, block)
-    if times.dtype.kind == "f" and times.dtype.itemsize < 8 and known.any():
-        raise UsageError(f"invalid start or end: {times.dtype} can round a time into "
-                         "another block; read the times as float64 or integers")
-    if times.dtype.kind == "M":
-        times = times - np.datetime64(0, "D")
+    notify_unreadable("times", cells, find_unreadable(cells, known, TIME_REFUSAL))
+    times = np.array([time for time, each in read if each == form], "M8[us]")
     return times, known, form
 
 
-def find_blocks(times: NDArray[Any], form: str, block: Any) -> NDArray[Any]:
-    """Never decreases with time, so two readings in a block enclose no other block."""
+def read_times(values: Any) -> tuple[NDArray[Any], NDArray[np.bool_], str]:
+    """Returns the valid times since 1970, their places and their form."""
+    times = cells_of(values)
+    if times.dtype.kind == "M":
+        known = np.isfinite(times) & ~mask_of(values)
+        times, form = times[known], "timestamps"
+    else:
+        cells = np.where(mask_of(values), np.array(None), times.astype(object))
+        times, known, form = read_time_cells(cells)
+    return times - np.datetime64(0, "D"), known, form
+
+
+def read_block(block: Any) -> Any:
+    """Returns the length in the coarsest unit, because a fine one could overflow."""
     length = to_numpy_time(block)
-    if isinstance(length, np.timedelta64):
-        has_unit = np.datetime_data(length.dtype)[0] not in ("generic", "Y", "M")
-        if form != "numbers" and has_unit and length > np.timedelta64(0, "s"):
-            coarse = length.astype(times.dtype)  # a finer unit could overflow the times
-            return np.asarray(times // (coarse if coarse == length else length))
-    elif form == "numbers" and isinstance(length, Real) and 0 < float(length) < np.inf:
-        quotient = times.astype(float) / float(length)
-        return np.asarray(np.floor(quotient + np.abs(quotient) * ROUNDING))
-    expected = ("number in their unit" if form == "numbers"
-                else 'fixed duration, such as np.timedelta64(1, "D")')
-    raise UsageError(f"invalid block {block!r}: the times are {form}, so expected a "
-                     f"positive {expected}")
+    if (not isinstance(length, np.timedelta64)
+            or np.datetime_data(length.dtype)[0] in ("generic", "Y", "M")
+            or not length > np.timedelta64(0, "s")):
+        raise UsageError(f"invalid block {block!r}: expected a positive, fixed "
+                         'duration with its unit, such as np.timedelta64(86400, "s")')
+    coarse = (length.astype(f"m8[{unit}]") for unit in ("D", "h", "m", "s", "ms", "us"))
+    return next((each for each in coarse if each == length), length)
 
 
 def locate_windows(start: Any, end: Any,
-                   block: Any) -> tuple[NDArray[Any], NDArray[np.bool_], NDArray[Any]]:
-    """Returns each window's first block, whether it ends there, and valid starts."""
-    first, has_start, form = read_times(start, block)
-    last, has_end, end_form = read_times(end, block)
+                   length: Any) -> tuple[NDArray[np.int64], NDArray[np.bool_]]:
+    """Returns each window's first block, and whether it ends there."""
+    first, has_start, form = read_times(start)
+    last, has_end, end_form = read_times(end)
     known = has_start & has_end
     first, last = first[known[has_start]], last[known[has_end]]
+    blocks, is_inside = np.zeros(len(known), np.int64), known.copy()
     if not known.any():
-        return np.zeros(len(known)), known, first
+        return blocks, is_inside
     if form != end_form:
         raise UsageError(f"start contains {form}, but end contains {end_form}; use one "
                          "form for both")
@@ -441,8 +363,6 @@ def locate_windows(start: Any, end: Any,
     if is_reversed.any():
         notify(f"class_sums dropped {is_reversed.sum()} of {len(known)} windows, "
                "because they end before they start")
-    found = find_blocks(first, form, block)
-    blocks, is_inside = np.zeros(len(known), found.dtype), known.copy()
-    blocks[known] = found
-    is_inside[known] = (found == find_blocks(last, form, block)) & ~is_reversed
-    return blocks, is_inside, first
+    blocks[known] = first // length
+    is_inside[known] = (blocks[known] == last // length) & ~is_reversed
+    return blocks, is_inside

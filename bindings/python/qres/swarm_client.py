@@ -509,13 +509,12 @@ class Swarm:
         model = self.model()
         self._submissions += 1
         if model is None:
-            policy = self.policy()
-            if policy.has_sums:
+            if self.policy().has_sums:
                 notify("nothing was submitted: waiting for the model with this "
                        "member's earlier sums. If you have changed the features or "
                        "classes since, create a new swarm")
             else:
-                announce_release(sums, policy.privacy_blocks, timeout)
+                announce_release(sums)
             try:
                 model = self._submit(
                     {**body, "parent": "0" * 64, "privacy_unit": "block"}, timeout)

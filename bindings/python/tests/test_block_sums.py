@@ -5,7 +5,7 @@ import datetime
 import decimal
 import io
 import sys
-from unittest import TestCase, mock
+from unittest import TestCase
 
 import numpy as np
 import pandas as pd
@@ -20,17 +20,20 @@ EXPECTED = [[-0.4, 1], [0, 0.8], [0, 0]]
 STAMPS = np.datetime64("1969-12-31T00") + HOURS.astype("m8[h]")
 INDEX = pd.DatetimeIndex(STAMPS.astype("M8[ns]"))
 HOUR, DAY = np.timedelta64(1, "h"), np.timedelta64(1, "D")
+ENDS = list(STAMPS[:4] + HOUR)
 
 
 def call(**changes):
-    return qres.class_sums(**{"features": FEATURES, "labels": LABELS, "start": HOURS,
-                              "end": HOURS + 1, "block": 24, "classes": 3, **changes})
+    return qres.class_sums(**{"features": FEATURES, "labels": LABELS, "start": STAMPS,
+                              "end": STAMPS + HOUR, "block": DAY, "classes": 3,
+                              **changes})
 
 
 def test_all_forms_of_time_share_one_grid(_):
     cases = [
-        (HOURS - 48, 1, 24), (HOURS / 240 + 0.2, 1 / 240, 0.1), (STAMPS, HOUR, DAY),
-        (HOURS * HOUR, HOUR, DAY), (INDEX, HOUR, datetime.timedelta(days=1)),
+        (STAMPS, HOUR, DAY), (STAMPS.astype("M8[ms]"), HOUR, DAY.astype("m8[s]")),
+        (STAMPS + 200_000 * DAY, HOUR, DAY.astype("m8[ns]")),
+        (INDEX, HOUR, datetime.timedelta(days=1)),
         (pd.Series(INDEX.tz_localize("UTC").tz_convert("+09:00")), HOUR,
          pd.Timedelta(days=1)),
         (INDEX.to_pydatetime(), datetime.timedelta(hours=1), DAY)]
@@ -48,7 +51,8 @@ def test_one_block_moves_the_sums_by_at_most_one(_):
         touches = (start + 5 >= 48) & (start < 72)
         features[touches] *= scale
         full, without = (call(features=features[rows], labels=labels[rows],
-                              start=start[rows], end=start[rows] + 5).matrix
+                              start=start[rows].astype("M8[h]"),
+                              end=(start[rows] + 5).astype("M8[h]")).matrix
                          for rows in (slice(None), ~touches))
         assert np.linalg.norm(full - without) <= 1 + 1e-12
 
@@ -56,8 +60,8 @@ def test_one_block_moves_the_sums_by_at_most_one(_):
 def test_incomplete_windows_are_dropped(_):
     cases = [
         {"labels": [0, 1, 1, 0, None]}, {"labels": pd.array([0, 1, 1, 0, None])},
-        {"start": [0, 5, 23, 24, np.nan]}, {"start": np.ma.masked_equal(HOURS, 50)},
-        {"start": pd.Series([0, 5, 23, 24, None], dtype="Int64")},
+        {"start": [*STAMPS[:4], np.nan]},
+        {"start": np.ma.array(STAMPS, mask=HOURS == 50)},
         {"start": INDEX.where(HOURS < 50), "end": INDEX + HOUR, "block": DAY},
         {"features": np.ma.masked_less(FEATURES, 0)},
         {"features": pd.DataFrame(FEATURES, dtype="Float64").mask(FEATURES < 0)}]
@@ -67,7 +71,7 @@ def test_incomplete_windows_are_dropped(_):
 
 def test_one_bad_window_cannot_stop_a_member(_):
     cases = [({"labels": [0, 1, 1, 0, 3]}, "such as 3"),
-             ({"end": [1, 6, 24, 25, 49]}, "end before they start")]
+             ({"end": [*ENDS, STAMPS[4] - HOUR]}, "end before they start")]
     for changes, message in cases:
         with TestCase().assertWarnsRegex(qres.Notice, f"1 of 5 .*{message}"):
             assert np.allclose(call(**changes).matrix, [[0.6, 1], [0, 0.8], [0, 0]])
@@ -80,11 +84,11 @@ def test_unreadable_cells_drop_only_their_window(_):
     cases = [{"features": [*FEATURES[:4], [1, 2, 3]]},
              {**times, "start": [*INDEX[:4], 50]},
              {**times, "start": [*INDEX[:4], INDEX[4].tz_localize("UTC")]},
-             {"start": [*HOURS[:4], INDEX[4]]}, {"end": [1, 6, 24, 25, np.inf]}]
+             {"end": [*ENDS, HOUR]}, {"end": [*ENDS, np.inf]}]
     for cell in cells:
         cases += [{"features": [*FEATURES[:4].tolist(), [1, cell]]},
                   {"features": pd.DataFrame([*FEATURES[:4], [1, cell]], dtype=object)},
-                  {"labels": [*LABELS[:4], cell]}, {"end": [1, 6, 24, 25, cell]},
+                  {"labels": [*LABELS[:4], cell]}, {"end": [*ENDS, cell]},
                   {**times, "start": pd.Series([*INDEX[:4], cell], dtype=object)}]
     for changes in cases:
         with TestCase().assertWarnsRegex(qres.Notice, "dropped 1 of 5"):
@@ -99,7 +103,7 @@ def test_unreadable_cells_drop_only_their_window(_):
 def test_text_in_a_csv_column_does_not_affect_other_blocks(_):
     """One cell makes pandas keep the whole column as text."""
     zoned = INDEX.tz_localize("UTC").tz_convert("-03:30") + pd.Timedelta(1, "ns")
-    for start, length, block in (HOURS, 1, 24), (INDEX, HOUR, DAY), (zoned, HOUR, DAY):
+    for start, length, block in (INDEX, HOUR, DAY), (zoned, HOUR, DAY):
         for labels, classes in ((LABELS, 3), (np.array(LABELS) == 1, [False, True, 2]),
                                 (LABELS, ["0", "1", "other"])):
             table = pd.DataFrame({"a": FEATURES[:, 0], "b": FEATURES[:, 1], "y": labels,
@@ -122,31 +126,33 @@ def test_text_in_a_csv_column_does_not_affect_other_blocks(_):
             call(**changes)
 
 
-def test_release_is_announced_with_the_same_pause_for_any_data(_):
-    seconds = 1_790_000_000 // 86400 * 86400 + 600 * np.arange(20 * 144)
-    day, many = "20 blocks of length 86400", "2880 blocks are far more than the 50"
+def test_release_is_described(_):
+    times = np.datetime64("2026-09-01T00:00") + 10 * np.arange(20 * 144)
     cases = [
-        (seconds, 86400, f"{day} (1 day if the times are seconds), with 2880 of", []),
-        (seconds.astype("M8[s]"), 6 * HOUR, "80 blocks of 6 h", []),
-        (seconds * 1000, 86400_000, "(1 day if the times are milliseconds)", []),
-        (seconds * 1000.0, 86400, "2880 blocks", ["only 86.4 s", many]),
-        (seconds[:9] * 10**6, 3600, "9 blocks", ["microseconds, epsilon covers only"]),
-        (seconds[:9] * 10**9, 86400, "9 blocks", ["nanoseconds"]),
-        ((seconds[:9] * 1000).astype("M8[s]"), DAY, "of 1 day", ["only 86.4 s"]),
-        (seconds // 600, 1, "2880 blocks of length 1 ", [many]),
-        (np.r_[seconds, 1e18, np.nan], 86400, "2881 of 2882 windows; the others", []),
-        (seconds[:0], DAY, "0 blocks", [])]
-    for times, block, summary, warnings in cases:
+        (times, datetime.timedelta(days=1), "20 blocks of 1 days, with 2880 of 2880"),
+        (times, 6 * HOUR, "80 blocks of 6 hours"), (times[:0], DAY, "0 blocks"),
+        (np.r_[times, np.datetime64("NaT")], DAY, "2880 of 2881 windows; the others")]
+    for times, block, summary in cases:
         sums = qres.class_sums(np.ones((len(times), 2)), [0] * len(times), times, times,
                                block, classes=2)
-        text = io.StringIO()
-        with contextlib.redirect_stderr(text), mock.patch("time.sleep") as sleep:
-            announce_release(sums, 50, None)
-        first, *others, last = text.getvalue().splitlines()
-        assert summary in first and "releasing in 10 s" in last, text.getvalue()
-        assert len(others) == len(warnings), others
-        assert all(part in line for part, line in zip(warnings, others)), others
-        sleep.assert_called_once_with(10)
+        with contextlib.redirect_stderr(io.StringIO()) as text:
+            announce_release(sums)
+        assert summary in text.getvalue(), text.getvalue()
+
+
+def test_times_and_blocks_without_a_unit_are_refused(_):
+    """Milliseconds with a block of 86400 would protect 86 s instead of a day."""
+    unix_ms = 1_790_000_000_000 + 3_600_000 * HOURS
+    for times in (unix_ms, unix_ms / 1.0, unix_ms.tolist(), pd.Series(unix_ms),
+                  unix_ms.astype(str), HOURS * HOUR):
+        for changes in {"start": times}, {"end": times}:
+            with TestCase().assertRaisesRegex(qres.UsageError, r"datetime64\[s\]"):
+                call(**changes)
+    for block in 86400, 86400.0, "1D", np.timedelta64(1, "M"), 0 * DAY, -DAY, pd.NaT:
+        for count in 0, 5:
+            with TestCase().assertRaisesRegex(qres.UsageError, "timedelta64"):
+                qres.class_sums(FEATURES[:count], LABELS[:count], STAMPS[:count],
+                                STAMPS[:count], block, classes=3)
 
 
 def test_members_may_list_the_classes_in_any_order(_):
@@ -158,7 +164,7 @@ def test_members_may_list_the_classes_in_any_order(_):
 def test_shape_does_not_depend_on_the_data(_):
     empty = call(features=FEATURES[:0], labels=[], start=[], end=[])
     with TestCase().assertWarnsRegex(qres.Notice, "kept only 0 of 5"):
-        crossing = call(end=HOURS + 24)
+        crossing = call(end=STAMPS + DAY)
     assert empty.matrix.tolist() == crossing.matrix.tolist() == [[0, 0]] * 3
 
 
@@ -169,12 +175,7 @@ def test_prediction_uses_angles_and_only_known_classes(_):
 
 def test_ambiguous_input_is_refused(_):
     cases = [
-        ({"block": DAY}, "the times are numbers"), ({"block": 0}, "positive"),
-        ({"start": STAMPS, "end": STAMPS}, "fixed duration"),
-        ({"start": STAMPS, "end": STAMPS, "block": np.timedelta64(1, "M")}, "fixed"),
         ({"start": INDEX, "end": INDEX.tz_localize("UTC"), "block": DAY}, "one form"),
-        ({"start": STAMPS.astype(str)}, "parse text"),
-        ({"start": HOURS.astype(np.float32)}, "another block"),
         ({"labels": [0]}, "5 windows"),
         ({"classes": {0, 1}}, "invalid classes"), ({"features": HOURS}, "shape")]
     for changes, message in cases:
