@@ -63,6 +63,7 @@ qres_committee_get_seat_state(const struct qres_committee *member,
 struct committee_peer_state
 qres_committee_get_peer_state(struct qres_committee *member, uint32_t number) {
     const struct committee_peer *peer = qres_committee_find(member, number);
+    const uint8_t *update;
     unsigned activity;
     int is_self = peer == committee_view(member, AREA_PEERS);
     uint8_t is_revoked = (uint8_t)qres_committee_is_revoked(member, number);
@@ -73,7 +74,12 @@ qres_committee_get_peer_state(struct qres_committee *member, uint32_t number) {
     activity = is_self && committee_is_chained(member)
                    ? qres_committee_pace(member) & PACE_ACTIVITY_MASK
                    : peer->activity;
+    update = is_self && committee_has_submission(member)
+                 ? committee_view(member, AREA_SUBMISSION)
+                 : qres_committee_update(member, peer);
     return (struct committee_peer_state){
+        .abstains = update != NULL &&
+                    committee_kind_of(member, update) != QRES_SUBMIT_CHANGE,
         .has_change = activity >= ACTIVITY_READY || peer->step.update.held != 0,
         .has_update = qres_committee_update(member, peer) != NULL,
         .is_revoked = is_revoked,

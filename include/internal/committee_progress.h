@@ -46,6 +46,7 @@ struct committee_peer_state {
     uint8_t has_newer_result;
     uint8_t is_late;    /* it is training beyond its deadline (8.4) */
     uint8_t has_update; /* the member holds all of it, as an aggregator */
+    uint8_t abstains;   /* that update, or its own submission, is no change */
     uint8_t is_revoked;
 };
 

@@ -12,7 +12,9 @@ import sys
 from committee_swarm import CommitteeSwarm
 from harness import BUILD, NAMES, compile_library, swarm_directory, tap, wait_until
 from test_committee import CHANGE, QUORUM, SMALL, ask, assert_close, step
+from test_model_extended import finish, post
 from test_wrong_clock import SHIFTED_CLOCK
+from training_swarm import TrainingSwarm
 
 YEAR_S = 365 * 86400
 
@@ -77,6 +79,28 @@ def names_missing_members_everywhere(directory):
         assert stall_ends(swarm)[0] is not None
         wait_until(lambda: check(swarm, 1).returncode == 0, "a healthy node")
         assert swarm.metric(1, "qres_model_applied_steps") == 1
+
+
+def names_abstentions_that_block_an_untrusted_step(directory):
+    with TrainingSwarm(BUILD, directory, 4, "create", "--untrusted", "--bits",
+                       "64") as swarm:
+        swarm.connect(swarm.numbers)
+        requests = dict.fromkeys(swarm.numbers, {"abstain": True})
+        requests[1] = {"change": [400] * 3}
+        text = ("only 1 of the required 3 members have a change, and abstentions do "
+                "not count; nodes 2, 3, 4 are abstaining")
+        for number, request in requests.items():
+            post(swarm, number, **request)
+        swarm.pass_steps(12)
+        for number, request in requests.items():
+            status, answer = post(swarm, number, **request)
+            assert status == 504 and text in answer["message"], answer
+            stall = swarm.node(number)["committee"]["stall"]
+            assert (stall["cause"], stall["members"]) == ("few_changes", [2, 3, 4])
+        requests |= {2: {"change": [1] * 3}, 3: {"change": [1] * 3}}
+        model = finish(swarm, requests)[1]
+        assert model["contributors"] == [1, 2, 3], model
+        assert max(map(abs, model["exact_coefficients"])) < 2, model
 
 
 def names_a_clock_that_is_one_step_ahead(directory):
@@ -153,6 +177,7 @@ def reports_a_join_file_on_two_machines(directory):
 CASES = [
     reports_a_join_file_on_two_machines,
     names_missing_members_everywhere,
+    names_abstentions_that_block_an_untrusted_step,
     names_a_clock_that_is_one_step_ahead,
     does_not_repeat_a_change_after_a_clock_correction,
     continues_a_model_from_the_future,

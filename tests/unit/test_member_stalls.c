@@ -492,6 +492,38 @@ static void abstaining_and_absent_members_are_not_named(void **state) {
     }
 }
 
+/* Fewer than 2 f + 1 changes wait, and none at all make a step. */
+static void abstentions_that_block_a_step_are_named(void **state) {
+    (void)state;
+    for (unsigned changes = 0; changes < NET_SEATS; changes++) {
+        bool is_blocked = changes == 1 || changes == 2;
+
+        open_kind(UNTRUSTING, 0);
+        for (unsigned i = 0; i < NET_SEATS; i++) {
+            net_extend(&nodes[i].config, 0, 8);
+            net_certify(&nodes[i]);
+            start_node(i);
+            hosts[i].watch.number = i + 1;
+            hosts[i].abstains = i >= changes;
+        }
+        run_steps(24);
+        for (unsigned i = 0; i < NET_SEATS; i++) {
+            assert_int_equal(hosts[i].included == 0, is_blocked);
+            assert_int_equal(hosts[i].causes,
+                             is_blocked ? 1u << STALL_FEW_CHANGES : 0);
+            if (is_blocked) {
+                expect_stall(i, changes == 1
+                                    ? "only 1 of the required 3 members have a "
+                                      "change, and abstentions do not count; "
+                                      "nodes 2, 3, 4 are abstaining"
+                                    : "only 2 of the required 3 members have a "
+                                      "change, and abstentions do not count; "
+                                      "nodes 3, 4 are abstaining");
+            }
+        }
+    }
+}
+
 static void unreachable_seat_is_named_while_training_continues(void **state) {
     (void)state;
     for (unsigned kind = UNTRUSTING; kind < KIND_COUNT; kind++) {
@@ -815,6 +847,7 @@ int main(void) {
     ROWS_TEST(&rows, trainer_that_stops_the_swarm_is_named_soon);
     ROWS_TEST(&rows, trainer_beyond_its_deadline_is_named);
     ROWS_TEST(&rows, abstaining_and_absent_members_are_not_named);
+    ROWS_TEST(&rows, abstentions_that_block_a_step_are_named);
     ROWS_TEST(&rows, unreachable_seat_is_named_while_training_continues);
     ROWS_TEST(&rows, member_without_a_script_is_not_named);
     ROWS_TEST(&rows, loss_leaves_nobody_out);

@@ -93,7 +93,7 @@ void committee_host_explain_wait(const struct committee_host *committee,
     stall_describe(&host->stall.watch, &diagnosis, text);
     if (local != NULL) {
         (void)snprintf(reason, MEMBERSHIP_REASON_SIZE, "%s", local);
-    } else if (diagnosis.cause >= STALL_NOT_SUBMITTING &&
+    } else if (diagnosis.cause >= STALL_FEW_CHANGES &&
                host->stall.watch.height == read_status(host).step + 1) {
         (void)snprintf(reason, MEMBERSHIP_REASON_SIZE,
                        "this step is already certified; the change enters the "

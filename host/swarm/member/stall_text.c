@@ -55,8 +55,8 @@ static const struct {
     [STALL_ZERO_CHANGE] =
         {"zero_change",
          "submitting a change that is zero after weighting, and would hide "
-         "nothing; add weight decay or submit a larger change, or create a "
-         "swarm with a smaller --range or without `examples`"},
+         "nothing; train on data that changes the model, or create a swarm "
+         "with a smaller --range or without `examples`"},
     [STALL_GROUP_REPEATED] =
         {"group_repeated",
          "abstaining, because the group has already masked other changes for "
@@ -84,6 +84,7 @@ const char *stall_cause_name(enum stall_cause cause) {
                                         [STALL_UNREACHABLE] = "unreachable",
                                         [STALL_PEER_CLOCK] = "peer_clock",
                                         [STALL_TRAINING] = "still_training",
+                                        [STALL_FEW_CHANGES] = "few_changes",
                                         [STALL_NOT_SUBMITTING] =
                                             "not_submitting",
                                         [STALL_HANDOVER] = "handover",
@@ -246,6 +247,13 @@ static void describe_wait(const struct stall_watch *watch,
         add_phrase(text, "the step waits for the changes of other members");
         add_node_state(text, &diagnosis->members, "still training");
         remedy = "wait longer, or stop a trainer that hangs";
+    } else if (diagnosis->cause == STALL_FEW_CHANGES) {
+        add_phrase(text,
+                   "only %" PRIu32 " of the required %" PRIu32
+                   " members have a change, and abstentions do not count",
+                   diagnosis->present, quorum);
+        add_node_state(text, &diagnosis->members, "abstaining or evaluating");
+        remedy = "submit a change on more members, or abstain on all";
     } else if (diagnosis->cause == STALL_NOT_SUBMITTING) {
         add_phrase(text,
                    "only %" PRIu32 " of the required %" PRIu32
@@ -271,6 +279,11 @@ static void describe_wait(const struct stall_watch *watch,
         add_phrase(text,
                    "waiting for %" PRIu32 " aggregator%s to certify a step",
                    quorum, quorum == 1 ? "" : "s");
+        if (watch->training->faults != 0 &&
+            qres_policy_is_extended(watch->policy)) {
+            add_phrase(text,
+                       " with as many changes (abstentions do not count)");
+        }
         remedy = "if this lasts, run `qres node status` on the others, and "
                  "check that large UDP datagrams arrive; round "
                  "trips above a third of a step, or slow uploads, require a "

@@ -207,6 +207,9 @@ void stall_watch_receive(struct stall_watch *watch, uint32_t sender,
         watch->height <= status.step) {
         peer->uploaded_us = watch->elapsed_us;
     }
+    if (state.has_update || !state.has_change) {
+        peer->abstains = state.abstains;
+    }
     if (state.has_change) {
         peer->work = WORK_SUBMITTED;
         peer->submitted_us = watch->elapsed_us;
@@ -243,6 +246,7 @@ const struct stall_peer *stall_watch_locate(struct stall_watch *watch,
 /* The peers that were heard recently and still respond. */
 struct peer_survey {
     struct stall_nodes skewed;
+    struct stall_nodes abstaining; /* among those that have submitted */
     struct stall_nodes by_work[WORK_SUBMITTED + 1]; /* the others */
     struct stall_clock clocks[STALL_PEERS_MAX];     /* of `skewed`, sorted */
     uint32_t count;
@@ -306,6 +310,9 @@ static void survey_peers(const struct stall_watch *watch,
             stall_nodes_insert(&survey->skewed, peer->number);
         } else {
             stall_nodes_insert(&survey->by_work[peer->work], peer->number);
+            if (peer->work == WORK_SUBMITTED && peer->abstains) {
+                stall_nodes_insert(&survey->abstaining, peer->number);
+            }
         }
     }
     qsort(survey->clocks, survey->skewed.count, sizeof survey->clocks[0],
@@ -376,6 +383,26 @@ static enum stall_cause report_blame(const struct stall_watch *watch,
     return watch->blame.cause;
 }
 
+/* An untrusted step has no change or at least a quorum of them. */
+static bool lacks_changes(const struct stall_watch *watch,
+                          const struct peer_survey *survey,
+                          struct stall_diagnosis *diagnosis) {
+    struct stall_nodes abstaining = survey->abstaining;
+    uint32_t changes;
+
+    if (qres_committee_get_peer_state(watch->member, watch->number).abstains) {
+        stall_nodes_insert(&abstaining, watch->number);
+    }
+    changes = survey->by_work[WORK_SUBMITTED].count + 1 - abstaining.count;
+    if (abstaining.count == 0 || changes == 0 ||
+        changes > 2u * watch->training->faults) {
+        return false;
+    }
+    diagnosis->members = abstaining;
+    diagnosis->present = changes;
+    return true;
+}
+
 static enum stall_cause find_wait(const struct stall_watch *watch,
                                   const struct peer_survey *survey,
                                   const struct stall_nodes *voters,
@@ -415,6 +442,9 @@ static enum stall_cause find_wait(const struct stall_watch *watch,
     if (qres_committee_is_waiting(watch->member)) {
         diagnosis->members = survey->by_work[WORK_TRAINING];
         return STALL_TRAINING;
+    }
+    if (lacks_changes(watch, survey, diagnosis)) {
+        return STALL_FEW_CHANGES;
     }
     diagnosis->present = updates > changes ? updates : changes;
     if (diagnosis->present < quorum && watch->missed < GRACE_STEPS) {
@@ -715,6 +745,7 @@ static void track_models(struct stall_watch *watch, unsigned events) {
         for (uint32_t i = 0; i < watch->peer_count; i++) {
             watch->peers[i].work = WORK_UNKNOWN;
             watch->peers[i].has_newer_model = false;
+            watch->peers[i].abstains = false;
         }
     }
     if (own.download.height == 0) {

@@ -49,6 +49,7 @@ enum stall_cause {
     STALL_GROUP_REPEATED,
     STALL_MATE_WITHHOLDS, /* it offered a change, and uploaded an abstention */
     /* Further reasons why a change waits. */
+    STALL_FEW_CHANGES, /* the others abstain (spec/committee.md 8.2) */
     STALL_NOT_SUBMITTING,
     STALL_HANDOVER,
     STALL_NO_RESULT,
@@ -124,6 +125,7 @@ struct stall_peer {
     enum stall_work work;
     enum stall_cause blame; /* how it stops its masked group */
     bool has_newer_model;
+    bool abstains; /* as of the last update that this member aggregated */
 };
 
 /* Where the member's change is. */
