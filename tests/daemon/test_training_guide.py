@@ -106,6 +106,20 @@ def shell_loop_reports_a_failed_program(trial: Trial) -> None:
     assert (np.load(trial.directory / "t/model.npz")["w"] == 1).all()
 
 
+def masks_are_described_in_the_same_words(trial: Trial) -> None:
+    import numpy as np
+
+    sentence = ("Masks reveal the sum of the other members' changes, and only noise "
+                "protects a member from what that sum shows.")
+    np.savez(trial.directory / "initial.npz", w=np.zeros(3))
+    done = trial.call("qres", "swarm", "create", "t", "--members=5", "--masked",
+                      "--model=initial.npz")
+    assert sentence in done.stdout, done
+    for page in "README.md", "docs/reference/claims.md", "docs/guides/swarm-privacy.md":
+        prose = re.sub(r"(?s)```.*?```", "", (ROOT / page).read_text())
+        assert sentence in " ".join(prose.split()), page
+
+
 def pytorch_network_learns(trial: Trial) -> None:
     follow(trial, read_section("Use PyTorch"), find_python("torch"))
     losses = [model["loss"] for model in list_models(trial, "net")]
@@ -113,7 +127,8 @@ def pytorch_network_learns(trial: Trial) -> None:
 
 
 CASES = (first_model_is_trained_and_exported, model_is_evaluated,
-         flower_client_is_averaged, shell_loop_reports_a_failed_program)
+         flower_client_is_averaged, shell_loop_reports_a_failed_program,
+         masks_are_described_in_the_same_words)
 
 if __name__ == "__main__":
     cases = (*CASES, pytorch_network_learns) if NAMES else CASES
