@@ -19,13 +19,15 @@ prints missed targets. With --check it starts no recorders, and fails only on th
 regression limits of federated/large_report.py.
 
 --defaults compares `qres swarm create` and `qres swarm run` with Flower and with
-each member alone, and writes swarm_accuracy.md. It requires flwr, torch and the
-datasets of federated/learning_tasks.py. With task names, it only prints their results.
-With --check it requires neither Flower nor tuning, and fails unless the swarm
-beats every member alone and is within two points of FedAvg.
+each member alone, for about 15 minutes per seed, and writes swarm_accuracy.md. It
+requires flwr, torch, the datasets of federated/learning_tasks.py, iproute2, user
+namespaces and /dev/net/tun, on Linux 6.2 or later. With task names, it only prints
+the results. With --check it requires only the tasks' data and packages, and fails
+unless the swarm beats every member alone and is within two points of FedAvg.
 
 --masked compares `qres swarm create --masked` with Flower's SecAgg+, for about three
-minutes, and writes masked_swarms.md. It requires flwr, iproute2 and user namespaces.
+minutes, and writes masked_swarms.md. It requires flwr, Fashion-MNIST, iproute2 and
+user namespaces.
 """
 
 from __future__ import annotations
@@ -83,10 +85,12 @@ def run_defaults(build: Path, options: argparse.Namespace) -> int:
     return 0
 
 
-def run_masked(build: Path) -> int:
+def run_masked(build: Path, options: argparse.Namespace) -> int:
     from federated import masked_cost
+    from federated.learning_tasks import Sources
 
-    text = masked_cost.write(build / "qres")
+    text = masked_cost.write(build / "qres",
+                             Sources(options.fashion_mnist, options.fortunes))
     print(text)
     (RESULTS / "masked_swarms.md").write_text(text, encoding="utf-8")
     return 0
@@ -152,7 +156,7 @@ def main() -> int:
     if options.defaults is not None:
         return run_defaults(build, options)
     if options.masked:
-        return run_masked(build)
+        return run_masked(build, options)
     if options.large:
         return run_large(build, options)
     from federated import report

@@ -16,15 +16,13 @@ from .changes import import_client
 def main() -> None:
     directory, *flower = sys.argv[1:]
     path = Path(directory, flower[0] if flower else os.environ["QRES_MEMBER"])
-    client, sent = pickle.loads(path.read_bytes()), 0
+    client = pickle.loads(path.read_bytes())
     if flower:
         with_flower.connect(with_flower.load(), client.fit, flower[2],
                             flower[1] == "secagg")
     else:
         import_client("flower_training").train_flower(client, steps=client.rounds)
-        sent = import_client("swarm_client").Swarm().policy().sent_bytes
-    np.savez(path.with_suffix(".npz"), times=client.times, models=client.models,
-             sent=sent)
+    np.savez(path.with_suffix(".npz"), times=client.times, models=client.models)
 
 
 if __name__ == "__main__":

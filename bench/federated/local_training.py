@@ -43,6 +43,7 @@ class Client:
     def __init__(self, workload: Workload, examples: Examples, rate: float, seed: int,
                  member: int) -> None:
         self.workload, self.examples, self.rate = workload, examples, rate
+        self.count = len(examples[1])
         self.initial = workload.network.initialise(np.random.default_rng([seed, 1]))
         self.rng = np.random.default_rng([seed, 2, member])
         self.times: list[float] = []
@@ -62,4 +63,4 @@ class Client:
         for rows in batches:
             gradient = work.network.gradient(weights, inputs[rows], labels[rows])
             weights -= self.rate * direction(gradient)
-        return [weights], len(labels), {}
+        return [weights], self.count, {}
