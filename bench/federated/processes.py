@@ -28,6 +28,8 @@ CLIENT = (sys.executable, "-m", "federated.client_process")
 # Options of `swarm create`. The other systems are "flower" and "secagg".
 SWARMS = {"swarm": [], "rounded": ["--bits", "4"], "untrusted": ["--untrusted"],
           "masked": ["--masked"]}
+# With a delay: the step that `create` chooses for members on several machines.
+FAR_OPTIONS = "--round", "10", "--early-steps"
 # A queue that counts one IP protocol, with the headers of each Ethernet frame.
 COUNTER = """ip link set lo up mtu 1500
 tc qdisc add dev lo root handle 1: htb
@@ -88,13 +90,14 @@ def prepare_network(protocol: int, round_trip_ms: int) -> None:
         run_command(*command.format(match=match).split())
 
 
-def train(qres: Path, system: str, directory: Path) -> float:
+def train(qres: Path, system: str, directory: Path, is_far: bool = False) -> float:
     """Runs the clients that are stored in a directory, and returns the seconds."""
     members, rounds, examples_max = json.loads((directory / "plan.json").read_text())
     if system in SWARMS:
         started = time.monotonic()
         run_command(qres, "swarm", "create", directory / "swarm", "--members", members,
-                    "--model", directory / "initial.npz", *SWARMS[system])
+                    "--model", directory / "initial.npz", *SWARMS[system],
+                    *(FAR_OPTIONS if is_far else ()))
         run_command(qres, "swarm", "run", directory / "swarm", "--", *CLIENT, directory)
         return time.monotonic() - started
     flwr, make_server = with_flower.load(), None
@@ -112,7 +115,7 @@ def train(qres: Path, system: str, directory: Path) -> float:
 
 def measure_here(qres: Path, system: str, directory: Path, round_trip_ms: int) -> None:
     prepare_network(17 if system in SWARMS else 6, round_trip_ms)
-    total_s = train(qres, system, directory)
+    total_s = train(qres, system, directory, round_trip_ms > 0)
     sent, = re.findall(r"Sent (\d+) bytes",
                        run_command("tc", "-s", "class", "show", "dev", "lo"))
     (directory / "totals.json").write_text(json.dumps([total_s, int(sent)]))
