@@ -97,7 +97,8 @@ def shell_loop_reports_a_failed_program(trial: Trial) -> None:
         (directory := trial.directory / member).mkdir()
         np.savez(directory / "initial.npz", w=np.zeros(3))
         np.savez(directory / "result.npz", w=np.ones(3))
-        (directory / "train").write_text('#!/bin/sh\nmv result.npz "$2"\n')  # once
+        (directory / "train").write_text(  # It succeeds only once.
+            '#!/bin/sh\ncp result.npz "$2" && rm result.npz\n')
         (directory / "train").chmod(0o755)
     trial.call("qres", "swarm", "create", "t", "--members=2", "--model=0/initial.npz")
     done = trial.call("qres", "swarm", "run", "t", "--", "sh", "-c",
