@@ -154,10 +154,20 @@ static uint64_t exact_combine(const struct exact_terms *terms) {
     return exact_pack(quotient, exponent, is_negative);
 }
 
-static uint64_t exact_add(uint64_t a, uint64_t b, uint64_t divisor) {
-    const uint32_t one = 1;
+static int64_t exact_align_signed(uint64_t number, int exponent) {
+    int64_t size = (int64_t)exact_align(number, exponent);
 
-    return exact_combine(&(struct exact_terms){&a, &one, 1, b, 1, divisor});
+    return number >= EXACT_SIGN ? -size : size;
+}
+
+/* exact_combine() for two terms of weight 1, whose sum needs no limbs. */
+static uint64_t exact_add(uint64_t a, uint64_t b, uint64_t divisor) {
+    int exponent = exact_exponent(a) > exact_exponent(b) ? exact_exponent(a)
+                                                         : exact_exponent(b);
+    int64_t sum =
+        exact_align_signed(a, exponent) + exact_align_signed(b, exponent);
+
+    return exact_pack(qres_abs64(sum) / divisor, exponent, sum < 0);
 }
 
 static uint64_t exact_total(const uint32_t *weights, size_t count) {
@@ -231,7 +241,7 @@ static uint64_t exact_offset(const uint8_t *row, const uint8_t *centre) {
 
 /* The Euclidean distance, from 21 bits of the largest offset. */
 uint64_t qres_exact_distance(const uint8_t *row, const uint8_t *centre,
-                               size_t size) {
+                             size_t size) {
     uint64_t squares = 0; /* 2^42 * 2^20 at most */
     int exponent = 0;
 
@@ -282,12 +292,14 @@ static void exact_clipped_mean(const struct exact_rows *all, uint8_t *centre) {
         uint64_t radius;
 
         for (size_t i = 0; i < all->count; i++) {
-            all->distances[i] = qres_exact_distance(all->rows[i], centre, all->size);
+            all->distances[i] =
+                qres_exact_distance(all->rows[i], centre, all->size);
             all->column[i] = all->distances[i];
         }
         radius = qres_exact_median(all->column, all->count);
         for (size_t i = 0; i < all->count; i++) {
-            all->weights[i] = qres_exact_clipping_factor(all->distances[i], radius);
+            all->weights[i] =
+                qres_exact_clipping_factor(all->distances[i], radius);
         }
         terms.base_weight =
             terms.divisor - exact_total(all->weights, all->count);

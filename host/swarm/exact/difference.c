@@ -50,7 +50,7 @@ static inline bool subtract_keys(enum value_type type, const uint8_t *values,
         uint64_t cell =
             value_key(type, bits) - value_key(type, value_load(type, base, i));
 
-        infinite |= !value_is_finite(type, bits);
+        infinite |= value_overflow(type, bits);
         cells[i] = qres_int64(((cell & (2 * sign - 1)) ^ sign) - sign);
     }
     return infinite == 0;
@@ -109,14 +109,14 @@ int difference_encode(struct difference_base *base, const uint8_t *model,
 /* Replaces cells by values, and returns false if one is not finite. */
 static inline bool add_keys(enum value_type type, const uint8_t *base,
                             size_t count, uint8_t *restrict values) {
-    uint32_t infinite = 0;
+    uint64_t infinite = 0;
 
     for (size_t i = 0; i < count; i++) {
         uint64_t bits =
             value_key(type, value_key(type, value_load(type, base, i)) +
                                 value_load(type, values, i));
 
-        infinite |= !value_is_finite(type, bits);
+        infinite |= value_overflow(type, bits);
         value_store(type, values, i, bits);
     }
     return infinite == 0;

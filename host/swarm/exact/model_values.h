@@ -48,16 +48,18 @@ static inline uint64_t value_sign(enum value_type type) {
 
 /* Maps values to bits that sort like them as signed integers, and back. */
 static inline uint64_t value_key(enum value_type type, uint64_t bits) {
-    uint64_t sign = value_sign(type);
+    uint64_t sign = type == VALUE_I64 ? 0 : bits & value_sign(type);
 
-    return type != VALUE_I64 && (bits & sign) != 0 ? bits ^ (sign - 1) : bits;
+    /* Signs are random, so a branch would be slow. */
+    return bits ^ (sign - (sign >> (8 * value_width(type) - 1)));
 }
 
-static inline bool value_is_finite(enum value_type type, uint64_t bits) {
-    uint64_t exponent =
-        value_sign(type) - (UINT64_C(1) << value_format(type).fraction_bits);
+/* Returns 0 for a finite value. An exponent of all ones carries into the sign. */
+static inline uint64_t value_overflow(enum value_type type, uint64_t bits) {
+    uint64_t hidden = UINT64_C(1) << value_format(type).fraction_bits;
+    uint64_t sign = type == VALUE_I64 ? 0 : value_sign(type);
 
-    return type == VALUE_I64 || (bits & exponent) != exponent;
+    return ((bits & (sign - hidden)) + hidden) & sign;
 }
 
 /* Exact, except for integers beyond 2^53. */

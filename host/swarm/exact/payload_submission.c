@@ -56,7 +56,7 @@ static int measure_change(const struct payload_store *store,
                 block.type, value,
                 value_load(block.type, store->model.bytes + block.offset, i));
 
-            if (!value_is_finite(block.type, value)) {
+            if (value_overflow(block.type, value) != 0) {
                 return refuse_infinite(fault);
             }
             if (fabs(change) > measure->largest) {
@@ -122,8 +122,9 @@ static int spool_submission(struct payload_store *store, const uint8_t *trained,
                             struct fault *fault) {
     struct spool *spool = spool_open(store->config.directory,
                                      difference_bound(&store->base.layout));
-    int result = spool == NULL ? QRES_E_IO
-                               : difference_encode(&store->base, trained, spool);
+    int result = spool == NULL
+                     ? QRES_E_IO
+                     : difference_encode(&store->base, trained, spool);
 
     if (result == QRES_OK &&
         payload_store_identify(store, spool, submission->id)) {
