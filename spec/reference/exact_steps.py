@@ -188,6 +188,7 @@ def flatten(model: bytes) -> list[tuple[Section, int]]:
 
 def change_lanes(parent: bytes, trained: bytes, share: Fraction,
                  gain: int) -> list[int]:
+    """The lanes without a dither, which is the member's secret."""
     changes = [(to_number(section, y) - to_number(section, p)) * 2**gain
                for (section, p), (_, y) in zip(flatten(parent), flatten(trained))]
     require(all(abs(x) < 2**62 for x in changes), "RANGE", "change beyond the range")
@@ -216,19 +217,17 @@ def apply_sums(parent: bytes, sums: Sequence[Sequence[int]], examples: Sequence[
     return write_model(parent[:32], values)
 
 
-def value_lanes(value: Fraction, share: Fraction) -> list[int]:
+def value_lane(value: Fraction, share: Fraction) -> int:
     require(abs(value) < 2**62, "RANGE", "reported value beyond the range")
-    high = round(share * value)
-    return [high % 2**64, round((share * value - high) * 2**60) % 2**64]
+    return round(share * value * 2**64) % 2**128
 
 
-def value_pad(pad_key: bytes, label: bytes) -> list[int]:
+def value_pad(pad_key: bytes, label: bytes) -> int:
     pad = blake3(b"qres/1/group-value" + pad_key + label.ljust(24, b"\0"))
-    return list(struct.unpack_from("<2Q", pad))
+    return int.from_bytes(pad[:16], "little")
 
 
-def reported_value(sums: Sequence[Sequence[int]], examples: Sequence[int]) -> Fraction:
+def reported_value(sums: Sequence[int], examples: Sequence[int]) -> Fraction:
     """The mean over the groups that report a value, before it is rounded."""
-    total = sum(e * ((signed(high, 64) << 60) + signed(low, 64))
-                for e, (high, low) in zip(examples, sums))
-    return Fraction(total, sum(examples) << 60)
+    total = sum(e * signed(lane, 128) for e, lane in zip(examples, sums))
+    return Fraction(total, sum(examples) << 64)

@@ -26,7 +26,7 @@ list(APPEND of_host predictive)
 list(APPEND of_host alive learner witness)
 list(APPEND of_host databases)
 list(APPEND of_host model_history npz)
-list(APPEND of_host names roster scan spans transfers)
+list(APPEND of_host names roster scan spans transfers difference)
 
 # link_target(program library)
 function(link_target program library)

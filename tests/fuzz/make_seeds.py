@@ -368,6 +368,17 @@ def seed_census():
         + hear(5, 0x83, answer(2, 0, first)) + ask + wait)
 
 
+def seed_difference():
+    """Unchanged, raw and quick blocks, and a saved state."""
+    def block(body):
+        return struct.pack("<I", len(body)) + body
+
+    constant = bytes([0, 1, 0, 6, 0, 0])  # a quick page in which all cells are 3
+    put("difference", "blocks", bytes([2, 1, 200, 40, 3]) + block(b"")
+        + block(bytes(range(8))) + block(constant) * 2 + block(bytes(range(6))))
+    put("difference", "saved", block(b"state") + block(b"model") + block(b""))
+
+
 def seed_transfers():
     """A download with a loss, requests to a source, and refusals."""
     def hear(body):
@@ -592,6 +603,7 @@ def main():
     seed_recorder()
     seed_links()
     seed_census()
+    seed_difference()
     seed_transfers()
     seed_estimate()
     seed_masking()

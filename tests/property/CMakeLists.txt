@@ -107,6 +107,14 @@ add_executable(robust_training robust_training.c)
 target_link_libraries(robust_training PRIVATE libqres qres_flags m)
 qres_test(property.robust_training GROUP extended COMMAND robust_training)
 
+if(TARGET qres_host_exact)
+  add_executable(exact_means exact_means.c)
+  target_link_libraries(exact_means PRIVATE qres_host_exact qres_flags)
+  target_include_directories(exact_means SYSTEM PRIVATE ${SODIUM_INCLUDE_DIR})
+  qres_test(property.exact_means GROUP extended COMMAND ${Python3_EXECUTABLE}
+    ${CMAKE_CURRENT_SOURCE_DIR}/exact_means.py $<TARGET_FILE:exact_means>)
+endif()
+
 # Masked rounds and norm proofs in which somebody changes something.
 foreach(row "masking masked_lies" "proof changed_proofs")
   string(REPLACE " " ";" row ${row})
