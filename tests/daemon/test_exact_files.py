@@ -106,7 +106,7 @@ TYPES = {
     "single": ("f4", [3e38, 1e-40, 1], [3e38, 1e-40, 1 + 2**-23], [3e38, 1e-40, 1]),
     "double": ("f8", [1e308, 5e-324, 1], [1e308, 0, 2], [1e308, 0, 1.5]),
     "bn.running_var": ("f4", [20, 0, 1], [5000, 0, 2], [2510, 0, 1.5]),
-    "brain": ("f4", [1 + 2**-8, 3.4e38, 1], [1, 3.4e38, 1 + 3 * 2**-7],
+    "brain": ("f4", [1 + 2**-8, 3.389e38, 1], [1, 3.389e38, 1 + 3 * 2**-7],
               [1, (2 - 2**-7) * 2.0**127, 1 + 2**-6]),
     "i8": ("i1", [-128, 127, -3], [-128, 127, 0], [-128, 127, -2]),
     "u16": ("u2", [65535, 0, 1], [65535, 1, 2], [65535, 0, 2]),
@@ -142,6 +142,7 @@ def every_type_gets_its_exact_mean() -> None:
                                      "qres statistic")}
         for change, message in (
                 ({"i8": zeros["u16"]}, "is uint16[2][3]; convert it to int8[2][3]"),
+                ({"brain": np.full((2, 3), 3.4e38, "f4")}, "range of bfloat16"),
                 ({"extra": zeros["i8"]}, "unexpected integer array 'extra'"),
                 ({"bn.running_var": zeros["single"] * np.nan}, "is not finite")):
             np.savez(members.directory / "trained0.npz", **zeros | change)

@@ -5,6 +5,7 @@
  */
 #include "swarm_member_private.h"
 
+#include <math.h>
 #include <sodium.h>
 #include <stdio.h>
 
@@ -17,6 +18,7 @@
 
 #define DIGEST_PREFIX "qres weights 1"
 #define KEY_DIGITS    20
+#define BFLOAT16_MAX  0x1.fep127
 #define LAYOUT_SIZE   48
 
 /* ---- reading ------------------------------------------------------------- */
@@ -349,7 +351,7 @@ static int refuse_array(const char *problem, const struct model_array *array,
 }
 
 static int match_array(const struct model_array *found,
-                       const struct model_array *expected,
+                       const struct model_array *expected, bool is_exact,
                        struct fault *fault) {
     char layouts[2][LAYOUT_SIZE];
 
@@ -376,6 +378,16 @@ static int match_array(const struct model_array *found,
                 found->name);
         }
     }
+    for (uint32_t i = 0;
+         is_exact && expected->is_bfloat16 && i < found->span.count; i++) {
+        if (fabs(model_array_get(found, i)) > BFLOAT16_MAX) {
+            return fault_set(
+                fault, QRES_E_DATA,
+                "array '%.60s': element %u exceeds the range of bfloat16; "
+                "check whether training has diverged",
+                found->name, (unsigned)i);
+        }
+    }
     return found->is_named_statistic ? model_array_check_finite(found, fault)
                                      : QRES_OK;
 }
@@ -389,8 +401,9 @@ int model_file_match(struct model_file *model, const struct model_file *initial,
         const struct model_array *expected = &initial->arrays.items[i];
 
         if (expected->role != ARRAY_LOCAL) {
-            RETURN_IF_ERROR(
-                match_array(model_file_find(model, expected), expected, fault));
+            RETURN_IF_ERROR(match_array(model_file_find(model, expected),
+                                        expected, initial->mode == MODEL_EXACT,
+                                        fault));
         }
     }
     for (size_t i = 0; i < model->arrays.count; i++) {

@@ -11,8 +11,6 @@
 
 #define LAYOUT_PREFIX "qres arrays 1"
 #define SIGN_64       (UINT64_C(1) << 63)
-#define BFLOAT_SIGN   0x8000u
-#define BFLOAT_MAX    0x7f7fu
 
 static enum value_type section_of(const struct model_array *array) {
     if (array->is_integer) {
@@ -95,9 +93,8 @@ static void write_model_header(const struct model_file *initial,
 static uint64_t to_value(const struct model_array *array, uint64_t bits) {
     const uint64_t sign = SIGN_64 >> (64 - 8 * array->width);
 
-    if (array->is_bfloat16) { /* ties to even, within the finite range */
-        bits = (bits + 0x7fff + (bits >> 16 & 1)) >> 16;
-        return (bits & ~BFLOAT_SIGN) > BFLOAT_MAX ? bits - 1 : bits;
+    if (array->is_bfloat16) { /* ties to even */
+        return (bits + 0x7fff + (bits >> 16 & 1)) >> 16;
     }
     if (array->header.descr[1] == 'i') {
         return (bits ^ sign) - sign;
