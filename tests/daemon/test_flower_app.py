@@ -50,9 +50,10 @@ def read_results(trial: Trial) -> dict:
     return first
 
 
-def find_sample(trial: Trial, number: int, count: int = 3) -> list[int]:
+def find_sample(trial: Trial, number: int, count: int = 3,
+                kind: str = "began") -> list[int]:
     return [i for i in range(count)
-            if (trial.directory / f"began-{i}-{number}").exists()]
+            if (trial.directory / f"{kind}-{i}-{number}").exists()]
 
 
 def follow_fedavg(trial: Trial, samples: list[list[int]], rate: float, mu: float = 0,
@@ -387,15 +388,22 @@ def masked_app_samples_whole_groups(trial: Trial) -> None:
     """The even members later fail in a round that samples both groups."""
     done = try_create(trial, "fraction=0.5", "--masked")
     assert done.returncode == 2 and "at least 6 members" in done.stderr, done.stderr
-    done = create(trial, "fraction=0.5 rounds=20", "--masked", members=6)
-    assert "each round trains 1 of 2 whole groups" in done.stderr, done.stderr
+    done = create(trial, "fraction=0.5 evaluating=0.5 rounds=20", "--masked",
+                  "--group", "3", members=6)
+    for kind in "trains", "evaluates":
+        assert f"each round {kind} 1 of 2 whole groups" in done.stderr, done.stderr
     trial.run([])
     samples = [find_sample(trial, number, 6) for number in range(1, 21)]
     assert set(map(tuple, samples)) == {(0, 2, 4), (1, 3, 5)}, samples
     assert "abstains" not in trial.errors and "continuing" not in trial.errors
     expected = [model["w"] for model, *_ in follow_fedavg(trial, samples, 0.1, 0, 6)]
-    found = [each["w"] for each in read_results(trial)["central"]]
-    assert np.allclose(found, expected, rtol=0, atol=1e-4)
+    report = read_results(trial)
+    assert np.allclose([each["w"] for each in report["central"]], expected, 0, 1e-11)
+    samples = [find_sample(trial, number, 6, "evaluated") for number in range(1, 21)]
+    assert set(map(tuple, samples)) == {(0, 2, 4), (1, 3, 5)}, samples
+    for w, sample, found in zip(expected, samples, report["evaluate"], strict=True):
+        x, y = map(np.concatenate, zip(*(load(i, 6) for i in sample)))
+        assert np.isclose(found["error"], squared_error(w, x, y), rtol=1e-9)
     trial.run([], "--run-config", "fraction=1.0 rounds=21 failing-round=21", status=1)
     assert "included a change of members 0, 2, 4;" in trial.errors
 

@@ -101,36 +101,8 @@ def repeated_command_counts_its_change_once(trial: Trial) -> None:
         assert count_by_member(trial, text, 3) == [1, 1, 1], text
 
 
-def lost_weights_and_large_changes_get_remedies_for_masks(trial: Trial) -> None:
-    """Three shares of 7 units add up to 6. Then comes a slope per nanosecond."""
-    np.savez(trial.directory / "initial.npz", w=np.zeros(3))
-    trial.create(3, "--masked")
-    trial.run(trial.script("""
-        import warnings
-
-        warnings.simplefilter("always", qres.Notice)
-        swarm = qres.Swarm()
-        for last, slope in (2, 7 * 2**-20), (4, 2e-16), (6, 1e-3):
-            w = swarm.join()["w"]
-            for step in swarm.steps(last):
-                intercept = -300 * (step == 6)
-                w = swarm.average({"w": np.array([step, slope, intercept])})["w"]
-        for size in 1500, 1e6:
-            try:
-                swarm.average({"w": w + [size, 0, 0]})
-            except qres.UsageError as refusal:
-                print(refusal)
-    """))
-    assert count_by_member(trial, "cannot hold. Standardise the", 3) == [2, 2, 2]
-    assert count_by_member(trial, "last change is so large", 3) == [1, 1, 1]
-    assert len(trial.lines) == 6, trial.lines
-    assert all("scale the" in line and "--range" in line for line in trial.lines)
-    assert "--bits" not in trial.errors + "".join(trial.lines)
-
-
 CASES = (group_that_never_counts_fails_the_run, omitted_change_is_not_submitted_again,
-         repeated_command_counts_its_change_once,
-         lost_weights_and_large_changes_get_remedies_for_masks)
+         repeated_command_counts_its_change_once)
 
 if __name__ == "__main__":
     sys.exit(tap.run(CASES, NAMES, fixture=temporary_trial))

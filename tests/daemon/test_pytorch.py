@@ -129,12 +129,12 @@ def narrow_types_are_exact() -> None:
     assert repr(unflatten(flatten(state), state)) == repr(state)  # as with --vector
 
 
-def bfloat16_neither_drifts_nor_loses_updates() -> None:
+def rounded_bfloat16_neither_drifts_nor_loses_updates() -> None:
     """Each mean change is a quarter of the spacing of bfloat16 above 1."""
     with temporary_trial() as trial:
         qres.save_weights(trial.directory / "initial.npz",
                           {"w": torch.ones(3, dtype=torch.bfloat16)})
-        trial.create(2)
+        trial.create(2, "--bits", "64")
         trial.run(trial.script("""
             import torch
             swarm = qres.Swarm()
@@ -151,8 +151,32 @@ def bfloat16_neither_drifts_nor_loses_updates() -> None:
         assert export["w"].tolist() == [1 + 2**-6, 1, 1]
 
 
+def exact_swarm_averages_all_buffers() -> None:
+    with temporary_trial() as trial:
+        qres.save_weights(trial.directory / "initial.npz",
+                          nn.BatchNorm1d(2).bfloat16().state_dict())
+        trial.create(2)
+        trial.run(trial.script("""
+            import torch
+            swarm, layer = qres.Swarm(), torch.nn.BatchNorm1d(2).bfloat16()
+            layer.num_batches_tracked += 9
+            layer.load_state_dict(swarm.join(layer.state_dict()))
+            for step in swarm.steps(1):
+                layer.num_batches_tracked += 1 + 5 * member
+                layer.running_var += 3 * 2**-7 * member
+                layer.load_state_dict(swarm.average(layer.state_dict()))
+            print(layer.num_batches_tracked.item(), layer.running_var.tolist())
+        """))
+        assert trial.lines == [f"[{i}] 4 {[1 + 2**-6] * 2}" for i in (0, 1)]
+        export = qres.load_weights(trial.directory / "trial" / "model.npz",
+                                   nn.BatchNorm1d(2).state_dict())
+        assert export["num_batches_tracked"] == 4
+        assert export["running_var"].tolist() == [1 + 2**-6] * 2
+
+
 CASES = (tied_weights_count_once, narrow_types_are_exact,
-         bfloat16_neither_drifts_nor_loses_updates,
+         exact_swarm_averages_all_buffers,
+         rounded_bfloat16_neither_drifts_nor_loses_updates,
          convolutional_network_learns)
 
 if __name__ == "__main__":

@@ -52,10 +52,11 @@ def count_groups(strategy: Any, kind: str, members: int, founders: int,
     # A larger sample changes training, but only makes an evaluation more accurate.
     if kind == "train" and ((wanted < members and groups == 1)
                             or count * members / groups > EXCESS_MAX * wanted):
-        remedy = (f"create the swarm with at least {2 * GROUP_SIZE_MIN} members"
-                  if founders < 2 * GROUP_SIZE_MIN else
-                  f"create the swarm with --group {GROUP_SIZE_MIN}"
-                  if founders // GROUP_SIZE_MIN > groups else "omit --masked")
+        remedy = f"create the swarm with --group {GROUP_SIZE_MIN}"
+        if founders < 2 * GROUP_SIZE_MIN:
+            remedy += f" and at least {2 * GROUP_SIZE_MIN} members"
+        elif founders // GROUP_SIZE_MIN <= groups:
+            remedy = "omit --masked"
         needed = members if groups == 1 else math.ceil(members / groups / EXCESS_MAX)
         raise Refusal(f"the app samples {wanted} of {members} members for training, "
                       f"but with masks only whole groups of {size} or more can train; "

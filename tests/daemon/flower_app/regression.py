@@ -48,6 +48,8 @@ def train(message, context):
 def evaluate(message, context):
     x, y = load_partition(context)
     error = squared_error(message.content["arrays"]["w"].numpy(), x, y)
+    number = message.content["config"]["server-round"]
+    Path(f"evaluated-{context.node_config['partition-id']}-{number}").touch()
     metrics = MetricRecord({"error": error, "num-examples": len(y)})
     return Message(RecordDict({"metrics": metrics}), reply_to=message)
 
@@ -65,6 +67,7 @@ def main(grid, context):
     config = context.run_config
     kind = globals().get(config["strategy"]) or getattr(strategy, config["strategy"])
     chosen = kind(fraction_train=config["fraction"],
+                  fraction_evaluate=config["evaluating"],
                   min_available_nodes=config["minimum"])
     arrays = ArrayRecord({"w": Array(np.random.normal(size=config["features"])),
                           "counts": Array(np.arange(2))})
