@@ -80,6 +80,7 @@ struct blurring {
     bool is_spent;   /* the same */
     bool has_sum;    /* the node publishes the mean of its group */
     bool has_ended;
+    bool is_named; /* the settings have `privacy`, which may be `off` */
 
     /* In a committee swarm; otherwise `training` is NULL. */
     const struct qres_training *training;
@@ -227,13 +228,20 @@ enum submission_stage {
     SUBMISSION_INCLUDED
 };
 
+struct payload_submission;
+
 struct committee_host {
     const char *failure;    /* why the last submission failed */
     struct node_host *node; /* NULL: this is not a committee swarm */
     double *values;         /* [K] the submission, as the client sent it */
     int32_t *change;        /* [K] the same as a change, in units */
     uint64_t *exact;        /* [K] instead, in binary64; NULL: units are sent */
-    double norm;            /* of `values` in units, if they are a change */
+    /* Under an exact policy, the first two exist only for noise. */
+    struct qres_cell trained; /* until it is routed; in a request or `copy` */
+    uint8_t *copy;
+    struct fault refusal; /* of a trained model, by the payload store */
+    int64_t spool_logged_s;
+    double norm; /* of `values` in units, if they are a change */
     enum qres_submission_kind kind;
     struct qres_metric metrics[QRES_METRICS_MAX];
     uint32_t metric_count;
@@ -312,6 +320,9 @@ bool committee_host_digest(const struct committee_host *committee,
 /* Reads the newest certified model. Returns false if there is none. */
 bool committee_host_read(const struct committee_host *committee,
                          struct swarm_model *model);
+/* Unlike that, this returns an evaluation as it is. */
+bool committee_host_read_result(const struct committee_host *committee,
+                                struct swarm_model *result);
 
 /* membership_evaluated() for this node. */
 bool committee_host_read_evaluated(const struct committee_host *committee,
@@ -354,12 +365,34 @@ void submission_hash(const struct committee_host *committee,
                      uint8_t fingerprint[QRES_BLAKE3_SIZE]);
 /* Computes committee->exact or committee->change from committee->values. */
 void submission_convert(struct committee_host *committee);
+/*
+ * Under an exact policy, these two return 0, or an error with the reason in
+ * committee->refusal. The first sets `values` to the change, for noise.
+ */
+int submission_subtract(struct committee_host *committee);
+/* Compresses the trained model, or the member's plus `noised` if that is set. */
+int submission_spool(struct committee_host *committee, const int32_t *noised,
+                     struct payload_submission *payload);
 
 /* ---- committee_settings.c ----------------------------------------------- */
 
 /* Returns false, and logs why, if the swarm cannot honour a setting. */
 bool committee_settings_check(const struct node_host *host,
                               const struct settings *settings);
+
+/* ---- earlier_protection.c ----------------------------------------------- */
+
+#define PROTECTION_NO_NOISE                                                    \
+    "has used differential privacy, but its roster adds no noise; create one " \
+    "with `qres swarm roster DIR --epsilon E`, restore any earlier `privacy` " \
+    "setting, or end the noise with `privacy = off` (--privacy off)"
+
+/* Whether the user has set `privacy` or `masked`, even to `off` or `no`. */
+bool protection_is_named(const struct settings *settings, const char *key);
+/* Whether the policy or the settings select the rounds of spec/masking.md. */
+bool protection_has_masked_rounds(const struct settings *settings,
+                                  const struct join_file *file,
+                                  const struct qres_swarm_policy *policy);
 
 /* ---- committee_status.c ------------------------------------------------- */
 
@@ -596,8 +629,8 @@ void masked_wake(struct masked_rounds *masked);
 /* Whether the time of the last round is over. */
 bool masked_is_over(const struct masked_rounds *masked);
 
-/* The settings do not have it: says what that means if they had it before. */
-void masked_left(const char *folder);
+/* Returns the allocated path of the roster beside a join file, or NULL. */
+char *masked_roster_path(const char *join_path);
 
 /* masked_answer.c: rounds without a sum. */
 uint64_t masked_void(const struct masked_rounds *masked);
