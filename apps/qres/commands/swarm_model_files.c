@@ -516,6 +516,11 @@ static enum exit_code submit_abstention(struct exchange *job) {
         say("warning: this member abstains, so the step also leaves out the "
             "other members of its group");
     }
+    if (has_arrays(job)) { /* a recorder with `privacy` adds noise to it */
+        model_file_pack(&job->initial, &job->initial, job->packed);
+        job->client->models = (struct qres_cell){
+            job->packed, model_file_packed_size(&job->initial)};
+    }
     return model_client_submit(job->client, NULL, 0, job->digest);
 }
 

@@ -103,8 +103,10 @@ class ExactModel:
         return {"change": parts, "initial": self.policy.initial}
 
     def make_abstention(self, template: Any) -> dict[str, Any]:
+        """A recorder with `privacy` needs the initial model, to add noise to it."""
         self._read(template)
-        return {"abstain": True, "initial": self.policy.initial}
+        parts = {"change": [self._initial]} if self.base is self.origin else {}
+        return {"abstain": True, "initial": self.policy.initial, **parts}
 
     def make_sums_submission(self, sums: Array) -> dict[str, Any]:
         raise UsageError(f"class sums of shape {sums.shape} require a swarm that was "
