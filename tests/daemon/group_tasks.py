@@ -1,4 +1,4 @@
-"""group_tasks.py: the models of test_masked_groups.py, and its members' script.
+"""group_tasks.py: the models that recorders train through faults, and their script.
 
 Usage: group_tasks.py TASK MEMBER STEPS SEED, beside initial.npz and dataMEMBER.npz.
 """
@@ -36,7 +36,7 @@ class Task(NamedTuple):
     train: Callable[[Array, Examples, int], Array]
     score: Callable[[Array, Examples], float]
     steps: int
-    options: tuple[str, ...]  # of `qres swarm create`
+    speed: int = 5  # of the recorders' clocks
 
 
 def load_images(members: int) -> Data:
@@ -94,14 +94,32 @@ def find_error(weights: Array, test: Examples) -> float:
 
 def make_regression(horizon: int) -> Task:
     return Task(np.zeros((LAGS + 2, horizon)), lambda n: load_speeds(n, horizon),
-                fit_speeds, find_error, 8, ("--range", "10000"))
+                fit_speeds, find_error, 8)
 
 
-TASKS = {
-    "mlp": Task(MLP.network.initialise(np.random.default_rng(0)), load_images,
-                train_network, find_accuracy, 20, ()),
-    "regression": make_regression(300),
-    "small": make_regression(60),
+def drift(weights: Array, examples: Examples, seed: int) -> Array:
+    """Returns multiples of 2^-30 below 8, whose weighted sums fit into binary64."""
+    noise = np.random.default_rng(seed).random(weights.size) - 0.5
+    return np.asarray(np.rint((weights + noise / 64) * 2**30) / 2**30, np.float32)
+
+
+def make_drift(size: int, speed: int) -> Task:
+    """Member i has 3 i - 2 examples. The score is the weights' deviation."""
+    def load(members: int) -> Data:
+        data = [(np.zeros(0), np.zeros(3 * i + 1)) for i in range(members)]
+        return data, data[0]
+
+    initial = drift(np.linspace(-1, 1, size) ** 5, load(1)[1], 0)
+    return Task(initial, load, drift, lambda w, _: float(w.std()), 0, speed)
+
+
+TASKS: dict[str, Callable[[], Task]] = {
+    "mlp": lambda: Task(MLP.network.initialise(np.random.default_rng(0)), load_images,
+                        train_network, find_accuracy, 20),
+    "regression": lambda: make_regression(300),
+    "small": lambda: make_regression(60),
+    "drift": lambda: make_drift(4000, 10),
+    "million": lambda: make_drift(10**6, 16),
 }
 
 
@@ -123,4 +141,4 @@ def run_member(task: Task, member: int, steps: int, seed: int) -> None:
 
 
 if __name__ == "__main__":
-    run_member(TASKS[sys.argv[1]], *map(int, sys.argv[2:]))
+    run_member(TASKS[sys.argv[1]](), *map(int, sys.argv[2:]))

@@ -24,6 +24,7 @@ import qres  # noqa: E402
 from qres.array_roles import unnamed_statistics  # noqa: E402
 
 RANDOM = np.random.RandomState(1)
+ROUNDED = "--bits 8"  # only swarms that round recognise statistics
 EXPORT = "model --model initial.npz -o out.npz --force"
 AVERAGE = "average trained.npz --model initial.npz --base out.npz -o out.npz"
 
@@ -115,7 +116,7 @@ def statistics_are_recognised_in_lists() -> None:
             ([new[1], *new[:2], *new[:2]], []), ([bias, abs(bias)], []))):
         model = {str(i): array for i, array in enumerate([matrix, *layers, matrix])}
         assert sorted(map(int, unnamed_statistics(model))) == expected, number
-        with Pair(f"list{number}", model) as pair:
+        with Pair(f"list{number}", model, ROUNDED) as pair:
             assert (f"{len(expected)} averaged" in pair.created) == bool(expected)
             said = pair.swarm_command("init old --nodes 4 --model initial.npz")
             assert ("can become negative" in said) == bool(expected)
@@ -127,7 +128,7 @@ def statistics_settle_at_the_mean() -> None:
     variances = np.array([[1, 1e-3, 3e4, 0], [3, 2e-3, 4e4, 0.5]])
     model = [np.eye(4), *new_layer(4, "f2"), np.array(0), *new_layer(4),
              *new_layer(4, "f8")]
-    with Pair("mean", model) as pair:
+    with Pair("mean", model, ROUNDED) as pair:
         model = pair.begin(model)
         for _ in range(8):
             trained = list(model), list(model)
@@ -148,7 +149,7 @@ def statistics_settle_at_the_mean() -> None:
 
 def exports_have_the_global_statistics() -> None:
     initial = {"bn.running_var": np.ones(2), "w": np.zeros(3)}
-    with Pair("export", initial) as pair:
+    with Pair("export", initial, ROUNDED) as pair:
         trained = {name: array + 8 for name, array in pair.begin(initial).items()}
         model = pair.average(trained, trained)
         assert np.allclose(model["bn.running_var"], 9, rtol=0.5), model
@@ -186,7 +187,8 @@ def marks_hold_under_a_projection() -> None:
 def start_keeps_the_statistics_that_a_member_has_trained() -> None:
     """As in release 0.5, whose files had none. Averaged statistics are replaced."""
     initial = {"bn.running_var": np.full(2, 3.0), "w": np.zeros(3)}
-    for name, options, kept in ("own", "--microcontrollers", 7), ("common", "", 3):
+    for name, options, kept in (("own", "--microcontrollers", 7), ("exact", "", 3),
+                                ("rounded", ROUNDED, 3)):
         with Pair(name, initial, options) as pair:
             pair.begin(initial)
             for own, expected in (7.0, kept), (1.0, 3):

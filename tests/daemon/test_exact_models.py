@@ -109,13 +109,18 @@ def every_type_matches_the_reference() -> None:
     with scripted(expected) as (server, client):
         weights = client.start(qres.load_weights(PATH, whole))
         assert plain(weights) == plain(whole)
-        assert plain(client.abstain(weights)) == plain(whole) and not server.sent
+        server.reply = b""
+        assert plain(client.abstain(weights)) == plain(whole)
+        assert server.sent == expected
+        server.reply = None
         for name in "jklmo":
             weights[name] += 1
         for copies in 2, 1:
             result = client.average(weights)
             assert server.sent == expected * copies
             assert plain(result) == plain({**weights, **frozen})
+        client.abstain(result)
+        assert not server.sent
         assert "weights" not in vars(client.last)
         assert client.last.weights[-4:].tolist() == [0, 1, 2, 0.5]
         for server.reply in expected[:-1], expected + b"0", b"0" + expected[1:]:

@@ -10,7 +10,6 @@ is a recorder and a script. The test recomputes every model from the counted mem
 
 from __future__ import annotations
 
-import functools
 import hashlib
 import itertools
 import json
@@ -37,9 +36,9 @@ import qres  # noqa: E402
 from group_tasks import TASKS, Array  # noqa: E402
 from test_left_out import HOOK, prepare_hook  # noqa: E402
 
-SPEED = 5  # of the recorders' clocks; `create` chooses steps of 10 s
 ENDLESS = 10**5  # steps
 FULL_DATAGRAM_SIZE = 1000
+TWO_GROUPS = "--masked", "--group", "3", "--early-steps"
 INITIAL = str(WORK / "initial.npz")
 
 
@@ -47,14 +46,16 @@ class Training(CommitteeSwarm):
     """Members are numbered like the founders. A replacement keeps the address."""
 
     creation = ("create", "fleet", "--members")
+    pace: tuple[str, ...] = ("--round", "10")
 
     def __init__(self, directory: Path, name: str, members: int, *options: str) -> None:
-        self.name, self.task, self.is_masked = name, TASKS[name], "--masked" in options
+        self.name, self.task = name, TASKS[name]()
+        self.is_masked = "--masked" in options
         self.data, self.test = self.task.load(members)
         qres.save_weights(INITIAL, self.task.initial, replace=True)
         super().__init__(BUILD, directory, members, "--model", INITIAL,
-                         "--always-on", str(members // 2), "--round", "10",
-                         *self.task.options, *options, speed=SPEED, loss=0.1)
+                         "--always-on", str(members // 2), *options,
+                         speed=self.task.speed, loss=0.1)
         self.network.faults = self.network.faults._replace(reachable=members // 2,
                                                            has_punching=False)
         self.seats = self.numbers[:members // 2]
@@ -205,32 +206,30 @@ class Training(CommitteeSwarm):
                 models[step] = client.model(applied_steps=step)
         return [models[step] for step in range(1, len(self.digests) + 1)]
 
+    def is_mean(self, model: Array, parent: Array, trained: list[Array],
+                sizes: list[int]) -> bool:
+        """Each member rounds to the masks' resolution, after a dither of half a gap."""
+        mean = np.average(np.array(trained, float), axis=0, weights=sizes)
+        gaps = np.spacing(np.abs([parent, *trained]).max(axis=0))
+        return bool((abs(model - mean) <= 3 * 2.0**-42 + 4 * gaps).all())
+
     def check_means(self, weights: list[Array], counted: list[set[int]]) -> None:
-        """Each model must be its parent plus the mean of changes of that parent."""
+        """Each model must be the mean of models that were trained from its parent."""
         seeds = defaultdict(list)  # a restarted script trains a model again
         for number in self.numbers:
             for step, seed, digest in map(json.loads, self.read_reports(number)):
                 assert digest == hashlib.sha256(weights[step].tobytes()).hexdigest()
                 seeds[number, step][:0] = [] if seed is None else [seed]
-        unit = 2.0 ** -self.policy(1)["fraction_bits"]
-
-        @functools.cache
-        def find_change(step: int, number: int, seed: int) -> Array:
-            parent = weights[step]
-            return self.task.train(parent, self.data[number - 1], seed) - parent
-
-        def is_mean(step: int, choice: dict[int, int]) -> bool:
-            changes = [find_change(step, *each) for each in choice.items()]
-            sizes = [len(self.data[number - 1][1]) for number in choice]
-            mean = np.average(changes, axis=0, weights=sizes) if choice else 0
-            # Each member rounds to a unit, and the weights of groups have 16 bits.
-            return bool(np.abs(weights[step + 1] - weights[step] - mean).max()
-                        <= 8 * unit + 2**-14 * np.abs(changes).max(initial=0))
-
         for step, members in enumerate(counted):
-            assert all(group <= members or not group & members for group in self.groups)
-            assert any(is_mean(step, dict(zip(members, choice))) for choice in
-                       itertools.product(*(seeds[n, step] for n in members))), step
+            parent, model = weights[step:step + 2]
+            sizes = [len(self.data[number - 1][1]) for number in members]
+            choices = ([self.task.train(parent, self.data[number - 1], seed)
+                        for seed in seeds[number, step]] for number in members)
+            assert not self.is_masked or all(
+                group <= members or not group & members for group in self.groups)
+            assert (any(self.is_mean(model, parent, list(trained), sizes)
+                        for trained in itertools.product(*choices))
+                    if members else (model == parent).all()), step
 
     def verify(self, title: str) -> float:
         """Prints the figures of the run, and returns the score of its last model."""
@@ -248,7 +247,7 @@ class Training(CommitteeSwarm):
         print(f"# {self.name}, {title}: score {score:.3f} after {len(models)} steps of "
               f"{step_s:.2f} s; groups count in {shares[0]:.0%} and {shares[1]:.0%}",
               flush=True)
-        if self.is_masked:
+        if self.policy(1)["projection"] == "arrays":
             self.check_means(weights, counted)
         return score
 
@@ -313,7 +312,7 @@ def regression_trains_through_faults(directory: Path) -> None:
 
 
 def six_members_survive_a_kill_and_a_replacement(directory: Path) -> None:
-    with Training(directory, "small", 6, "--masked", "--early-steps") as run:
+    with Training(directory, "small", 6, *TWO_GROUPS) as run:
         run.begin()
         run.wait_for_all("start")
         run.restart("leader", run.kill_in_transfer(run.guests, run.seats, False))
@@ -328,7 +327,7 @@ def damaged_uploads_never_enter_a_model(directory: Path) -> None:
         return sum(run.metric(seat, "qres_training_group_faults_total") or 0
                    for seat in run.seats)
 
-    with Training(directory, "small", 6, "--masked", "--early-steps") as run:
+    with Training(directory, "small", 6, *TWO_GROUPS) as run:
         read_events = prepare_hook(directory)
         run.start_all(*HOOK, numbers=run.numbers[:-1])
         run.preloads.append(named_library("damaged_upload"))

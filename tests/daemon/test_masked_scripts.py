@@ -25,7 +25,7 @@ def count_by_member(trial: Trial, text: str, members: int) -> list[int]:
 
 def group_that_never_counts_fails_the_run(trial: Trial) -> None:
     """The groups are members 0, 2, 4 and members 1, 3, 5."""
-    trial.create(6, "--masked")
+    trial.create(6, "--masked", "--group", "3")
     trial.run(trial.script("""
         swarm = qres.Swarm()
         w = swarm.join()["w"]
@@ -36,10 +36,10 @@ def group_that_never_counts_fails_the_run(trial: Trial) -> None:
         assert policy.masked and policy.group == tuple(range(1 + member % 2, 7, 2))
         assert (policy.group_id, policy.founding_groups) == (1 + member % 2, 2)
         result = swarm.evaluate({"m": member}, examples=1)
-        print(w.round(4)[0], last.contributors, last.metrics, result.metrics)
+        print(w.round(4)[0], last.contributors,
+              *(round(each.metrics["m"], 12) for each in (last, result)))
     """), status=1)
-    assert trial.lines == [f"[{i}] 9.0 (1, 3, 5) {{'m': 2.0}} {{'m': 2.5}}"
-                           for i in range(6)], trial.lines
+    assert trial.lines == [f"[{i}] 9.0 (1, 3, 5) 2.0 2.5" for i in range(6)], trial.lines
     assert count_by_member(trial, ABSTENTION, 6) == [0, 1, 0, 0, 0, 0]
     assert count_by_member(trial, OMISSION, 6) == [0, 0, 0, 1, 0, 1]
     assert "step 3: 3 of 6 members, 3 abstained" in trial.errors
@@ -77,7 +77,7 @@ def omitted_change_is_not_submitted_again(trial: Trial) -> None:
 
 
 def repeated_command_counts_its_change_once(trial: Trial) -> None:
-    """After each step, a member repeats its command with the old or the new base."""
+    """A member repeats its command, with the same or other weights and bases."""
     trial.create(3, "--masked")
     trial.run(trial.script("""
         base, trained, out = (f"{name}{member}.npz" for name in ("base", "new", "out"))
@@ -86,13 +86,17 @@ def repeated_command_counts_its_change_once(trial: Trial) -> None:
             return subprocess.run(["qres", "swarm", *words, "--force", "--model",
                                    os.environ["QRES_INITIAL"]]).returncode == 0
 
+        def average(output, change=None):
+            if change is not None:
+                np.savez(trained, w=np.load(base)["w"] + change + member)
+                time.sleep(0.05)  # file times are coarse
+            return call("average", trained, "--base", base, "-o", output)
+
         assert call("model", "-o", base)
-        for output, expected in (out, [True, True, False]), (base, [True, False]):
-            np.savez(trained, w=np.load(base)["w"] + 1 + member)
-            time.sleep(0.05)  # file times are coarse
-            for is_done in expected:
-                assert call("average", trained, "--base", base, "-o", output) == is_done
-            assert call("model", "-o", base)
+        assert average(out, 1) and average(out) and average(out)
+        assert average(out, 100) and not average(out, 200)
+        assert call("model", "-o", base)
+        assert average(base, 1) and not average(base)
         print(np.load(base)["w"].round(4)[0])
     """))
     assert trial.lines == [f"[{i}] 4.0" for i in range(3)], trial.lines
@@ -101,36 +105,28 @@ def repeated_command_counts_its_change_once(trial: Trial) -> None:
         assert count_by_member(trial, text, 3) == [1, 1, 1], text
 
 
-def lost_weights_and_large_changes_get_remedies_for_masks(trial: Trial) -> None:
-    """Three shares of 7 units add up to 6. Then comes a slope per nanosecond."""
+def only_changes_beyond_the_range_are_refused(trial: Trial) -> None:
+    """The default range is 2^20, and the resolution 2^-42."""
     np.savez(trial.directory / "initial.npz", w=np.zeros(3))
     trial.create(3, "--masked")
     trial.run(trial.script("""
-        import warnings
-
-        warnings.simplefilter("always", qres.Notice)
         swarm = qres.Swarm()
-        for last, slope in (2, 7 * 2**-20), (4, 2e-16), (6, 1e-3):
-            w = swarm.join()["w"]
-            for step in swarm.steps(last):
-                intercept = -300 * (step == 6)
-                w = swarm.average({"w": np.array([step, slope, intercept])})["w"]
-        for size in 1500, 1e6:
-            try:
-                swarm.average({"w": w + [size, 0, 0]})
-            except qres.UsageError as refusal:
-                print(refusal)
+        swarm.join()
+        try:
+            swarm.average({"w": np.array([0, 0, 2.0**20])})
+        except qres.UsageError as refusal:
+            print(refusal)
+        trained = np.array([7 * 2**-20, -300, 1e6])
+        assert abs(swarm.average({"w": trained})["w"] - trained).max() <= 2**-41
     """))
-    assert count_by_member(trial, "cannot hold. Standardise the", 3) == [2, 2, 2]
-    assert count_by_member(trial, "last change is so large", 3) == [1, 1, 1]
-    assert len(trial.lines) == 6, trial.lines
-    assert all("scale the" in line and "--range" in line for line in trial.lines)
-    assert "--bits" not in trial.errors + "".join(trial.lines)
+    assert len(trial.lines) == 3, trial.lines
+    assert all("larger --range" in line for line in trial.lines)
+    assert "Notice" not in trial.errors and "--bits" not in "".join(trial.lines)
 
 
 CASES = (group_that_never_counts_fails_the_run, omitted_change_is_not_submitted_again,
          repeated_command_counts_its_change_once,
-         lost_weights_and_large_changes_get_remedies_for_masks)
+         only_changes_beyond_the_range_are_refused)
 
 if __name__ == "__main__":
     sys.exit(tap.run(CASES, NAMES, fixture=temporary_trial))

@@ -79,6 +79,10 @@ def many_classes_are_learned_as_by_fedavg(*options: str) -> None:
     assert accuracy(weights) > accuracy(fedavg) - 2, accuracy(weights)
 
 
+def four_bits_learn_many_classes() -> None:
+    many_classes_are_learned_as_by_fedavg("--bits", "4")
+
+
 def untrusting_members_learn_many_classes() -> None:
     many_classes_are_learned_as_by_fedavg("--untrusted")
 
@@ -103,21 +107,23 @@ def submit_from_python_and_command(swarm, member: int) -> None:
                  "--examples", 1, "--force", "-o", Path("command.npz").resolve())
 
 
-def check_weighted_mean(size: int, tolerance: float) -> None:
-    weights = run_swarm(submit_from_python_and_command, 2, size)
-    mean = (3 * make_change(0, size) + make_change(1, size)) / 4
-    assert np.abs(weights - mean).max() < tolerance, size
+def check_weighted_mean(size: int, tolerance: float, *options: str) -> None:
+    weights = run_swarm(submit_from_python_and_command, 2, size, *options)
+    mean = (3 * make_change(0, size).astype(float) + make_change(1, size)) / 4
+    assert np.abs(weights - mean.astype(np.float32)).max() <= tolerance, size
     for name in "python.npz", "command.npz":
         assert np.load(WORK / name)["w"].tobytes() == weights.tobytes(), name
 
 
 def both_clients_get_the_weighted_mean() -> None:
-    check_weighted_mean(8192, 0.002)  # 8 bits
-    check_weighted_mean(8195, 0.02)  # 4 bits, and base64 with padding
+    check_weighted_mean(8195, 0)
+    check_weighted_mean(8192, 0.002, "--bits", "8")
+    check_weighted_mean(8195, 0.02, "--bits", "4")  # base64 with padding
 
 
 def million_weights_are_averaged() -> None:
-    check_weighted_mean(1 << 20, 0.02)
+    check_weighted_mean(1 << 20, 0)
+    check_weighted_mean(1 << 20, 0.02, "--bits", "4")
 
 
 def submit_malformed_changes(swarm, member: int) -> None:
@@ -138,11 +144,11 @@ def submit_malformed_changes(swarm, member: int) -> None:
 
 
 def malformed_packed_changes_are_refused() -> None:
-    assert run_swarm(submit_malformed_changes, 2, 1) == 0
+    assert run_swarm(submit_malformed_changes, 2, 1, "--bits", "64") == 0
 
 
-CASES = (many_classes_are_learned_as_by_fedavg, both_clients_get_the_weighted_mean,
-         malformed_packed_changes_are_refused)
+CASES = (many_classes_are_learned_as_by_fedavg, four_bits_learn_many_classes,
+         both_clients_get_the_weighted_mean, malformed_packed_changes_are_refused)
 LONG_CASES = (untrusting_members_learn_many_classes, million_weights_are_averaged,
               mlp_beats_members_alone_and_matches_fedavg)
 

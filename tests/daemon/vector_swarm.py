@@ -27,6 +27,7 @@ class Swarm(RecorderGroup):
     """Creates a swarm in `directory`. Its members are numbered from 1."""
 
     creation = ("init", "fleet", "--nodes")
+    pace: tuple[str, ...] = ("--round", "1")  # unless the options set it
 
     def __init__(self, build: Path, directory: Path, nodes: int, *options: str,
                  speed: int = 10) -> None:
@@ -42,7 +43,7 @@ class Swarm(RecorderGroup):
             self.skip_syncs()
         contacts = ",".join(f"127.0.0.1:{port}" for port in self.public_ports()[:2])
         if "--round" not in options and "--daily-bytes" not in options:
-            options += ("--round", "1")
+            options += self.pace
         self.run("qres", "swarm", *self.creation, str(nodes),
                  "--contacts", contacts, *options, check=True)
 
