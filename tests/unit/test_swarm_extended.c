@@ -264,13 +264,19 @@ static void abstention_counts_only_for_the_quorum(void **state) {
         offer_all(QRES_SUBMIT_ABSTENTION, 999);
         offer(2, QRES_SUBMIT_CHANGE, 127, 100);
         net_run(&net, NET_STEP);
-        expect_result(4, 0x0f);
+        if (i % 2 != TRUSTING) { /* it waits for 2 f + 1 changes */
+            assert_int_equal(contributors_of(0), 0);
+            offer(1, QRES_SUBMIT_CHANGE, 127, 100);
+            offer(3, QRES_SUBMIT_CHANGE, 127, 100);
+            net_run(&net, NET_STEP);
+        }
+        expect_result(i % 2 == TRUSTING ? 4 : 5, 0x0f);
         assert_int_equal(model_of(0).coefficients[0], 127);
-        assert_int_equal(summary_of(0).metric_count, i % 2 == TRUSTING);
+        assert_int_equal(summary_of(0).metric_count, 1);
         for (unsigned k = 0; k < 4; k++) {
             assert_int_equal(outcome_of(k), QRES_OUTCOME_INCLUDED);
             assert_int_equal(qres_committee_has_abstained(nodes[0].member, k),
-                             k != 2);
+                             i % 2 == TRUSTING ? k != 2 : k == 0);
         }
         offer_all(QRES_SUBMIT_ABSTENTION, 999);
         net_run(&net, NET_STEP);

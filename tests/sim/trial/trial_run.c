@@ -281,7 +281,10 @@ static bool submit_without_change(struct trial_host *host) {
         (host->masks != NULL && !trial->plan->groups.is_erratic)) {
         return false;
     }
-    host->submit_at = NEVER;
+    /* An untrusted step with few changes waits until abstainers have data. */
+    host->submit_at = !evaluates && host->masks == NULL
+                          ? trial->tick + PATIENCE_TICKS
+                          : NEVER;
     host->is_waiting = true;
     sim_audit_require(
         &trial->audit,
@@ -304,6 +307,7 @@ static void submit_change(struct trial_host *host) {
     if (audit->changes.count == trial->plan->coefficients) {
         return;
     }
+    host->is_waiting = false;
     host->change = (uint32_t)audit->changes.count++;
     audit->changes.items[host->change] = (struct audit_change){
         .author = host->index,
