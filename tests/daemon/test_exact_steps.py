@@ -310,7 +310,7 @@ def masks_hide_reports_and_have_a_range(trial: Trial) -> None:
                 swarm.average({"w": model["w"] + 1024})
             except qres.UsageError as refusal:
                 assert "--range" in str(refusal), refusal
-                model["w"] += 511.5 * member
+                model["w"] += 3 + 510 * member
                 model = swarm.average(model, loss=3 * member, examples=member + 1,
                                       metrics=metrics)
         result = swarm.evaluate(metrics, loss=member, examples=(2, 1, 1)[member])
@@ -318,7 +318,7 @@ def masks_hide_reports_and_have_a_range(trial: Trial) -> None:
                           result.loss, result.metrics, result.members]))
     """))
     assert [json.loads(line[4:]) for line in trial.lines] == 3 * [
-        [682, 4, {"all": (8e9 + 1.5) / 6}, 0.75, {"all": 7.5e8 + 0.25}, 3]], trial.lines
+        [683, 4, {"all": (8e9 + 1.5) / 6}, 0.75, {"all": 7.5e8 + 0.25}, 3]], trial.lines
 
 
 CASES = (naive_bayes_classifies, ridge_readout_keeps_its_cancellations,

@@ -102,7 +102,8 @@ def fedavg_runs_twice_and_survives_failing_clients(trial: Trial) -> None:
     for text in ("[2] qres: warning: round 3: this member abstains, because its "
                  "ClientApp failed to train: the sensor is unplugged",
                  "'many' is left out of the swarm's mean: the swarm carries 8",
-                 "'nan' is left out", "'a_name_of_more_than_24_characters' is left out"):
+                 "'nan' is left out",
+                 "'a_name_of_more_than_24_characters' is left out"):
         assert text in trial.errors, text
     assert "counts" not in trial.errors
     assert set(re.findall(r"(\[\d\]).*ROUND", trial.errors)) == {"[0]"}
