@@ -97,7 +97,7 @@ def idle_clients_abstain_and_evaluations_are_shared(trial: Trial) -> None:
     trial.run(trial.script("""
         class Client:
             def fit(self, parameters, config):
-                return [parameters[0] + 1], 100 * (config["turn"] == member), {}
+                return [parameters[0] + 1], 100 * (config["turn"] != member), {}
 
             def evaluate(self, parameters, config):
                 return 0.25, 10, {"sum": parameters[0].sum(), "split": "test"}
@@ -108,7 +108,7 @@ def idle_clients_abstain_and_evaluations_are_shared(trial: Trial) -> None:
         print(result.parameters[0], last.members, last.evaluation.loss,
               last.evaluation.metrics)
     """))
-    assert trial.lines == [f"[{i}] [2. 2.] 1 0.25 {{'sum': 4.0}}" for i in range(4)]
+    assert trial.lines == [f"[{i}] [2. 2.] 3 0.25 {{'sum': 4.0}}" for i in range(4)]
 
 
 def mistakes_are_explained(trial: Trial) -> None:
