@@ -195,7 +195,16 @@ def start_keeps_the_statistics_that_a_member_has_trained() -> None:
                 assert np.allclose(model["bn.running_var"], expected), (name, model)
 
 
+def rounded_swarm_keeps_the_integers_of_a_member() -> None:
+    initial = {"n": np.arange(2), "w": np.zeros(3)}
+    like = {"n": np.array([7, 8]), "w": np.ones(3)}
+    with Pair("integers", initial, "--bits 8") as pair:
+        assert pair.begin(like)["n"].tolist() == [7, 8]
+        assert qres.load_weights(pair.path / "out.npz", like)["n"].tolist() == [7, 8]
+
+
 CASES = (marks_select_by_name_pattern_and_index, statistics_are_recognised_in_lists,
+         rounded_swarm_keeps_the_integers_of_a_member,
          statistics_settle_at_the_mean, exports_have_the_global_statistics,
          marks_hold_under_a_projection,
          start_keeps_the_statistics_that_a_member_has_trained)

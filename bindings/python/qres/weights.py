@@ -353,12 +353,11 @@ class SharedArrays:
             raise UsageError(
                 f"got {len(self.arrays)} shared arrays, but the initial weights have "
                 f"{len(arrays)}; use the same model throughout")
-        for index, places in enumerate(self._places.values()):
-            own, other = self.arrays[index], arrays[index]
+        for keys, own, other in zip(self.keys, self.arrays, arrays):
             if other is not None and (own.shape != other.shape or (
                     other.dtype.kind == "f" and own.itemsize < other.itemsize)):
                 raise UsageError(
-                    f"{describe(places[0][0])} is {own.dtype} with shape {own.shape}, "
+                    f"{describe(keys)} is {own.dtype} with shape {own.shape}, "
                     f"but the initial weights have {other.dtype} with shape "
                     f"{other.shape}; use the same model throughout")
 
@@ -381,7 +380,7 @@ class MarkedList(list[Any]):
 def attach(weights: Any, **notes: Mapping[Any, Any]) -> Any:
     """Attaches notes on a file to a container, as PyTorch attaches its metadata.
 
-    They are strings and arrays, because torch.load() refuses unknown classes:
+    They have strings and the model's own types, because torch.load() refuses others:
       marks   by name, the local and frozen marks
       types   by name, the array's type in the file, if the container has another
       stored  by keys, the file's statistics and integers that were not loaded
@@ -417,8 +416,7 @@ def marks_of(weights: Any) -> dict[str, Role]:
 def restore(weights: Any, note: str) -> Any:
     """Returns a result of load_weights() with its "stored" or its "own" entries."""
     # The other entries are not copied, so that tied tensors stay tied.
-    kept = dict(entries(weights))
-    return replace_entries(weights, {**kept, **attached(weights, note)})
+    return replace_entries(weights, dict(entries(weights)) | attached(weights, note))
 
 
 def save_weights(path: str | os.PathLike[str], weights: Any, *, replace: bool = False,
@@ -539,7 +537,7 @@ def load_weights(path: str | os.PathLike[str], like: Any = None) -> Any:
     types = {name: BFLOAT16 for name, text in comments.items() if text == BFLOAT16_MARK}
     if like is None:
         return attach(arrays, marks=marks, types=types)
-    integers = integer_entries(like)
+    integers, given = integer_entries(like), dict(leaves(like))
     pairs = pair_integers(integers, arrays, marks)
     plain, stored = SharedArrays(arrays), SharedArrays(arrays, True, finite=False)
     target = SharedArrays.matching(like, len(stored.names) + len(pairs), False, pairs)
@@ -553,7 +551,7 @@ def load_weights(path: str | os.PathLike[str], like: Any = None) -> Any:
         "types": {own: UNSAVED for own in integers.keys() - pairs.keys()
                   if is_integer_array(integers[own])},
         "stored": {}, "own": target.trained_statistics()}
-    for index, own in enumerate(target.names):
+    for index, (own, keys) in enumerate(zip(target.names, target.keys)):
         name, array = pairs[own], arrays[pairs[own]]
         if marks.get(name) == LOCAL_MARK:
             continue
@@ -564,9 +562,9 @@ def load_weights(path: str | os.PathLike[str], like: Any = None) -> Any:
             values[index] = array
         elif not np.array_equal(array, target.arrays[index]):
             # The export of a swarm in which they are local has their initial values.
-            notes["stored"][target.keys[index]] = array
+            notes["stored"][keys] = from_array(array, given[keys])
         if own in integers and not np.array_equal(array, target.arrays[index]):
-            notes["own"][target.keys[index]] = integers[own]
+            notes["own"][keys] = given[keys]
     return attach(target.replace(values), **notes)
 
 
