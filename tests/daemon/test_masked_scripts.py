@@ -11,6 +11,9 @@ import sys
 from harness import NAMES, tap
 from trial_runs import Trial, temporary_trial
 
+# isort: split
+import numpy as np
+
 ABSTENTION = "this member abstains, so the step also leaves out the other members"
 OMISSION = "continuing from the current global model"
 
