@@ -195,8 +195,8 @@ def to_array(value: Any, keys: Keys, finite: bool = True, kinds: str = "f") -> A
     if array.dtype.kind not in kinds:
         raise UsageError(f"{describe(keys)} has dtype {array.dtype}: expected floating "
                          "point; convert it or leave it out")
-    if finite and array.dtype.kind == "f":
-        convert(array, f"float{8 * min(array.itemsize, 8)}", keys)  # only to check it
+    if finite and array.dtype.kind == "f" and not np.isfinite(array).all():
+        convert(array, "float64", keys)  # raises the error that names the value
     return array
 
 
