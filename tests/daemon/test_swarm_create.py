@@ -76,6 +76,13 @@ class CreatedSwarm(SteppedSwarm):
 class RealTimeSwarm(CommitteeSwarm):
     creation = CreatedSwarm.creation
 
+    def train_once(self, numbers):
+        before = max((self.model(n) or {"step": -1})["step"] for n in numbers)
+        for number in numbers:
+            status, answer = submit_model(self, number, self.policy(number))
+            assert status in (200, 504), answer
+        return self.common_model(numbers, before)
+
 
 def save_model(directory, weights):
     np.savez(directory.parent / "w.npz", w=np.zeros(weights, "float32"))
@@ -160,11 +167,10 @@ def other_members_need_no_open_port(directory):
             *options,
             *save_model(directory, 1),
             f"--always-on={seats}",
-            "--bits=8",
         ) as swarm:
             swarm.network.faults = swarm.network.faults._replace(reachable=seats)
             swarm.start_all()
-            model = swarm.step({number: [0.5] for number in (5, 6, 7)})
+            model = swarm.train_once([5, 6, 7])
             assert min(model["contributors"]) > seats, model
 
 
@@ -187,13 +193,13 @@ def separated_groups_meet_at_their_contacts(directory):
 
 def short_steps_work_after_years(directory):
     with RealTimeSwarm(
-        BUILD, directory, 2, *save_model(directory, 1), "--round", "0.2", "--bits=8"
+        BUILD, directory, 2, *save_model(directory, 1), "--round", "0.2"
     ) as swarm:
         for applied, years in enumerate((0, 1, 19), 1):
             now = int(time.time())
             swarm.environment["QRES_CLOCK"] = f"{now},{now + years * 365 * DAY_S},1"
             swarm.start_all()
-            model = swarm.step({1: [applied], 2: [applied]})
+            model = swarm.train_once([1, 2])
             assert model["step"] >= years * 365 * DAY_S * 5, model
             assert model["applied_steps"] == applied, model
             swarm.stop_all()
@@ -217,13 +223,12 @@ def masked_groups_grow_and_are_replaced(directory):
 
 
 def check_traffic(directory, members, seats, weights, budget, *options):
-    """Covers one epoch, in which all links get new keys."""
+    """Covers one epoch, in which all links get new keys. A budget of 0 is none."""
     with running(
         directory,
         members,
         f"--always-on={seats}",
-        "--daily-bytes",
-        str(budget),
+        *(("--daily-bytes", str(budget)) if budget else ()),
         *options,
         weights=weights,
     ) as swarm:
@@ -238,6 +243,11 @@ def check_traffic(directory, members, seats, weights, budget, *options):
         ratios = [mean / swarm.printed("about % per step", UNITS_BYTES)]
         if seats < members:
             ratios += [sent[members] / steps / swarm.printed("others %", UNITS_BYTES)]
+        # Even these models compress a little, which the estimate leaves out.
+        least = 0.8 if "lossless compression" in swarm.report else 0.85
+        assert all(least < ratio < 1.1 for ratio in ratios), ratios
+        if not budget:
+            return
         span_s = max(DAY_S, seats * swarm.round_s)
         assert span_s < swarm.now_s
         peak = max(
@@ -250,7 +260,6 @@ def check_traffic(directory, members, seats, weights, budget, *options):
             f"{np.round(ratios, 2)} of the estimate, {used:.2f} of the budget"
         )
         assert round(steps) <= 66 and 0.5 < used <= 1, steps
-        assert all(0.85 < ratio < 1.1 for ratio in ratios)
 
 
 def trusting_traffic_is_as_printed(directory):
@@ -259,6 +268,11 @@ def trusting_traffic_is_as_printed(directory):
 
 def untrusting_traffic_is_as_printed(directory):
     check_traffic(directory, 5, 4, 3000, 8000, "--untrusted")
+
+
+def exact_traffic_is_as_printed(directory):
+    check_traffic(directory, 4, 3, 3000, 0)
+    check_traffic(directory.with_name("untrusted"), 5, 4, 3000, 0, "--untrusted")
 
 
 def masked_traffic_is_as_printed(directory):
@@ -291,6 +305,7 @@ CASES = [
     separated_groups_meet_at_their_contacts,
     short_steps_work_after_years,
     masked_groups_grow_and_are_replaced,
+    exact_traffic_is_as_printed,
     masked_traffic_is_as_printed,
     trusting_traffic_is_as_printed,
     untrusting_traffic_is_as_printed,

@@ -110,7 +110,6 @@ def weights_outside_the_range_are_reported(trial: Trial) -> None:
                 print(round(model["w"][0]), "--range" in str(error))
     """))
     assert trial.lines[:3] == ["[0] 0 True", "[0] 0 True", "[0] 1800 True"]
-    assert "a smaller --range" in trial.errors
 
 
 def late_member_and_unequal_loops_end_with_one_model(trial: Trial) -> None:

@@ -243,6 +243,7 @@ enum {
     OFFER_BYTES = 45 + QRES_SIGNATURE_SIZE, /* spec/masked_groups.md 2 */
     HOLDER_BYTES = 5,
     PAYLOAD_ID_BYTES = 32,
+    FETCH_BYTES = 2 * LINK_HEADERS + 48 + 12, /* spec/transfers.md 1 */
     SLOT_BYTES = 16, /* spec/exact_steps.md 6 */
     PUSH_HEAD = COMMITTEE_HEAD + 2,
     PIECE_HEAD = COMMITTEE_HEAD + 9,
@@ -328,8 +329,8 @@ static struct step_contents count_contents(const struct qres_training *training,
         return (struct step_contents){
             PAYLOAD_ID_BYTES +
                 (has_groups ? (QRES_METRICS_MAX + 3) * SLOT_BYTES : 0u),
-            PAYLOAD_ID_BYTES, PAYLOAD_MARGIN * (double)upload,
-            PAYLOAD_MARGIN * (double)packed_size};
+            PAYLOAD_ID_BYTES, FETCH_BYTES + PAYLOAD_MARGIN * (double)upload,
+            FETCH_BYTES + PAYLOAD_MARGIN * (double)packed_size};
     }
     return (struct step_contents){
         .change = has_groups ? sizeof(uint32_t) * (count + 2)
@@ -385,11 +386,13 @@ count_chained_messages(const struct qres_swarm_policy *policy,
         contributor +
         (ranks * aggregator + ballots + (members - 1) * delivery) / seats;
     double uneven = members > ranks ? (ranks - 1) * delivery : 0;
+    /* Voters usually compute the model, and need not fetch it. */
+    double spared = (ranks - 1) * sizes.download / seats;
     double served =
         ranks == 1 ? members - 1 : fmax(ranks - 1, ceil(members / (ranks - 1)));
 
     return (struct step_traffic){
-        mean, mean + uneven / seats,
+        mean - spared, mean + uneven / seats,
         contributor + aggregator + ballots + served * delivery, contributor};
 }
 
