@@ -244,7 +244,7 @@ enum {
     HOLDER_BYTES = 5,
     PAYLOAD_ID_BYTES = 32,
     FETCH_BYTES = 2 * LINK_HEADERS + 48 + 12, /* spec/transfers.md 1 */
-    SLOT_BYTES = 16, /* spec/exact_steps.md 6 */
+    SLOT_BYTES = 16,                          /* spec/exact_steps.md 6 */
     PUSH_HEAD = COMMITTEE_HEAD + 2,
     PIECE_HEAD = COMMITTEE_HEAD + 9,
     ACK_BYTES = LINK_HEADERS + COMMITTEE_HEAD + 2,
