@@ -299,7 +299,9 @@ def serve_echo(policy):
 
     class Echo(BaseHTTPRequestHandler):
         def do_GET(self):
-            self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n" + json.dumps(policy).encode())
+            status, body = ((200, policy) if self.path.endswith("/policy")
+                            else (404, {"code": "model"}))
+            self.wfile.write(f"HTTP/1.0 {status} X\r\n\r\n{json.dumps(body)}".encode())
 
         def do_POST(self):
             body = self.rfile.read(int(self.headers["Content-Length"]))
