@@ -361,7 +361,7 @@ def equal_requests_can_be_new_submissions(directory):
 
 
 def an_untrusted_loss_requires_a_quorum(directory):
-    with TrainingSwarm(BUILD, directory, 4, "create", "--untrusted") as swarm:
+    with TrainingSwarm(BUILD, directory, 4, *EXACT, "--untrusted") as swarm:
         swarm.connect(swarm.numbers)
         change = {"change": [1] * 3}
         model = finish(swarm, {1: {**change, "loss": 1e30}, 2: {**change, "loss": 1},
@@ -370,7 +370,7 @@ def an_untrusted_loss_requires_a_quorum(directory):
 
 
 def an_evaluation_that_discards_a_model_is_reported(directory):
-    with TrainingSwarm(BUILD, directory, 4, "create", "--untrusted") as swarm:
+    with TrainingSwarm(BUILD, directory, 4, *EXACT, "--untrusted") as swarm:
         swarm.connect(swarm.numbers)
         first = train(swarm, ZEROS)["digest"]
         swarm.pass_steps(2)

@@ -22,7 +22,7 @@ swarm_package.prepare_import()
 
 import numpy as np  # noqa: E402
 import qres  # noqa: E402
-from training_swarm import RELEASED, TRUSTING, TrainingSwarm  # noqa: E402
+from training_swarm import DEFAULT, RELEASED, TRUSTING, TrainingSwarm  # noqa: E402
 
 
 def files_of(swarm, number):
@@ -40,8 +40,8 @@ def stored_history(swarm, state):
     return json.loads(text)["models"]
 
 
-def every_client_lists_and_exports(directory):
-    with TrainingSwarm(BUILD, directory, 2, *TRUSTING) as swarm:
+def every_client_lists_and_exports(directory, policy=DEFAULT):
+    with TrainingSwarm(BUILD, directory, 2, *policy) as swarm:
         swarm.connect(swarm.numbers)
         assert swarm.history(1) == []
         models = [swarm.apply(swarm.numbers, 1) for _ in range(3)]
@@ -79,6 +79,10 @@ def every_client_lists_and_exports(directory):
         swarm.qres("check", "--state", "state1")
         swarm.start(1)
         assert swarm.history(1) == history == stored_history(swarm, "state1")
+
+
+def every_client_exports_coefficients(directory):
+    every_client_lists_and_exports(directory, TRUSTING)
 
 
 def older_models_are_thinned(directory):
@@ -140,7 +144,7 @@ def a_discarded_model_is_reported_and_kept(directory):
 
 
 def damage_and_write_errors_do_not_stop_training(directory):
-    with TrainingSwarm(BUILD, directory, 2, *TRUSTING) as swarm:
+    with TrainingSwarm(BUILD, directory, 2, *DEFAULT) as swarm:
         swarm.connect(swarm.numbers)
         member, = directory.glob("state1/swarm/*-1")
         (member / "history").touch()  # in place of the directory
@@ -170,6 +174,7 @@ def damage_and_write_errors_do_not_stop_training(directory):
 
 CASES = [
     every_client_lists_and_exports,
+    every_client_exports_coefficients,
     older_models_are_thinned,
     a_discarded_model_is_reported_and_kept,
     damage_and_write_errors_do_not_stop_training,

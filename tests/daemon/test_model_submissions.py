@@ -19,7 +19,13 @@ swarm_package.prepare_import()
 
 import numpy as np  # noqa: E402
 import qres  # noqa: E402
-from training_swarm import RELEASED, TRUSTING, UNTRUSTING, TrainingSwarm  # noqa: E402
+from training_swarm import (  # noqa: E402
+    DEFAULT,
+    RELEASED,
+    TRUSTING,
+    UNTRUSTING,
+    TrainingSwarm,
+)
 
 OTHERS = 1, 2, 3
 
@@ -55,7 +61,7 @@ def notices_of(call, *arguments, **keywords):
 
 
 def a_retry_after_a_crash_counts_once(directory):
-    for swarm in swarms(directory, RELEASED, TRUSTING):
+    for swarm in swarms(directory, RELEASED, TRUSTING, DEFAULT):
         with swarm:
             swarm.connect(swarm.numbers)
             for count, moment in enumerate((0, 0.3, 0.7, 1.1), 1):
@@ -77,7 +83,7 @@ def a_retry_after_a_power_failure_counts_once(directory):
         record.write_bytes(synced[:56] + b"the identifier of an earlier boot...")
         swarm.connect([4])
 
-    for swarm in swarms(directory, RELEASED, TRUSTING):
+    for swarm in swarms(directory, RELEASED, TRUSTING, DEFAULT):
         with swarm:
             swarm.connect(swarm.numbers)
             record, = swarm.directory.glob("state4/swarm/*/submission")
@@ -141,7 +147,7 @@ def clients_continue_after_an_unknown_outcome(directory):
         swarm.pass_steps(2)
         return models[-1]
 
-    for swarm in swarms(directory, RELEASED, TRUSTING):
+    for swarm in swarms(directory, RELEASED, TRUSTING, DEFAULT):
         with swarm:
             swarm.connect(swarm.numbers)
             run_average(swarm, 4)
@@ -185,7 +191,7 @@ def a_change_submitted_without_waiting_stays_an_hour(directory):
 
 
 def the_change_of_a_killed_client_expires(directory):
-    with TrainingSwarm(BUILD, directory, 4, *TRUSTING) as swarm:
+    with TrainingSwarm(BUILD, directory, 4, *DEFAULT) as swarm:
         swarm.connect(swarm.numbers)
         with closing(swarm.send(4, f"{MODEL}?timeout=1e6", swarm.body(4, 50))):
             swarm.pass_steps(1)
@@ -194,7 +200,7 @@ def the_change_of_a_killed_client_expires(directory):
 
 
 def only_abandoned_changes_expire(directory):
-    for swarm in swarms(directory, RELEASED, TRUSTING):
+    for swarm in swarms(directory, RELEASED, TRUSTING, DEFAULT):
         with swarm:
             swarm.connect(swarm.numbers)
             waiting = swarm.send(1, f"{MODEL}?timeout=1e6", swarm.body(1, 0))
@@ -217,7 +223,7 @@ def only_abandoned_changes_expire(directory):
 
 
 def start_withdraws_unless_a_client_waits(directory):
-    with TrainingSwarm(BUILD, directory, 4, *TRUSTING) as swarm:
+    with TrainingSwarm(BUILD, directory, 4, *DEFAULT) as swarm:
         swarm.connect(swarm.numbers)
         waiting = swarm.send(1, f"{MODEL}?timeout=1e6", swarm.body(1, 0))
         swarm.submit(4, 50)
@@ -231,7 +237,7 @@ def start_withdraws_unless_a_client_waits(directory):
 
 def loss_and_examples_count_or_cause_a_notice(directory):
     expected = (4.5, ""), (3, "examples is ignored"), (None, "loss and examples")
-    for swarm, (loss, notice) in zip(swarms(directory, TRUSTING, UNTRUSTING, RELEASED),
+    for swarm, (loss, notice) in zip(swarms(directory, DEFAULT, UNTRUSTING, RELEASED),
                                      expected):
         with swarm:
             swarm.connect(swarm.numbers)
@@ -252,7 +258,7 @@ def loss_and_examples_count_or_cause_a_notice(directory):
 
 
 def invalid_reports_are_refused(directory):
-    with TrainingSwarm(BUILD, directory, 4, *TRUSTING) as swarm:
+    with TrainingSwarm(BUILD, directory, 4, *DEFAULT) as swarm:
         swarm.connect((1, 2))
         client = start_client(swarm, 1)
         for name, values in (("loss", (float("nan"), 1e39, "x", [1, 2])),

@@ -283,20 +283,20 @@ def slow_member_is_named_once(trial: Trial) -> None:
     assert trial.errors.count("node 2 is still training") == 1
 
 
-def few_changes_among_strangers_are_reported(trial: Trial) -> None:
+def strangers_need_three_changes_or_none(trial: Trial) -> None:
     trial.create(4, "--untrusted")
     trial.run(trial.script("""
         swarm = qres.Swarm()
         model = swarm.join()
         for step in swarm.steps(3):
-            if member == step or (step == 1 and member > 0):
+            if step != 2 and member != step:
                 model = swarm.average({"w": model["w"] + 1})
             else:
                 model = swarm.abstain(model)
         print(model["w"][0])
     """))
-    assert trial.lines == [f"[{i}] 3.0" for i in range(4)]
-    assert trial.errors.count("too few changes") == 4
+    assert trial.lines == [f"[{i}] 2.0" for i in range(4)]
+    assert "Notice" not in trial.errors
 
 
 def revoked_member_is_not_told_to_wait(trial: Trial) -> None:
@@ -336,7 +336,7 @@ CASES = (steps_wait_for_training_that_holds_the_gil, failed_scripts_are_named,
          members_abstain_and_evaluate_by_themselves,
          lone_evaluator_ends_with_the_others, lone_evaluator_ends_under_swarm_run,
          loop_outlasts_a_killed_recorder, slow_member_is_named_once,
-         few_changes_among_strangers_are_reported, revoked_member_is_not_told_to_wait)
+         strangers_need_three_changes_or_none, revoked_member_is_not_told_to_wait)
 
 if __name__ == "__main__":
     sys.exit(tap.run(CASES, NAMES, fixture=temporary_trial, parallel=2))

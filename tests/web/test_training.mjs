@@ -21,7 +21,7 @@ async function submit(cluster, number, loss) {
 }
 
 test("the loss, the participation and a stall of real recorders", async (t) => {
-  const cluster = new Cluster(await reservePorts(2), ["create", "fleet", "--model", MODEL, "--members"]);
+  const cluster = new Cluster(await reservePorts(2), ["create", "fleet", "--model", MODEL, "--bits", "64", "--members"]);
   t.after(() => cluster.end());
   for (const number of [1, 2]) await cluster.start(number);
   for (const loss of [2, 1, 0.5]) await Promise.all([submit(cluster, 1, loss), submit(cluster, 2, loss)]);
