@@ -18,7 +18,8 @@ enum {
     TIMER_SLACK_US = 2000,
     QUEUE_SLACK_US = 500,
     SCHEDULING_SLACK_US = 10000,
-    ROUND_PIECES = 16, /* a round with fewer lasts for ROUND_US */
+    JITTER_MAX_US = 8000, /* more may be the queue of other flows */
+    ROUND_PIECES = 16,    /* a round with fewer lasts for ROUND_US */
     ROUND_US = 250000,
     SPAN_ROUNDS = 5,
     RTT_LIFE_US = 10000000,
@@ -80,7 +81,7 @@ unsigned pacer_allow(struct pacer *pacer, uint64_t now_us, uint64_t *due_us) {
     double pace = rate * phase_gain(pacer->phase);
     unsigned batch =
         (unsigned)clamp_real(rate * BATCH_US, BATCH_MIN, BATCH_MAX);
-    double window = 2 * rate * pacer->rtt_min_us +
+    double window = 2 * rate * (pacer->rtt_min_us + 2 * pacer->jitter_us) +
                     clamp_real(rate * SCHEDULING_SLACK_US, pacer->burst,
                                PACER_BUFFER_COUNT);
     double room = window - pacer->in_flight;
@@ -178,9 +179,10 @@ static void end_round(struct pacer *pacer, uint64_t now_us) {
     if (pacer->round_lost == 0) {
         pacer->recent_loss /= 2;
     }
-    pacer->is_congested =
-        pacer->recent_loss > LOSS_HEAVY ||
-        pacer->round_queue_us > pacer->rtt_min_us / 16 + QUEUE_SLACK_US;
+    pacer->is_congested = pacer->recent_loss > LOSS_HEAVY ||
+                          pacer->round_queue_us > pacer->rtt_min_us / 16 +
+                                                      QUEUE_SLACK_US +
+                                                      2 * pacer->jitter_us;
     if (is_used && pacer->is_congested && pacer->round_lost > count / 16) {
         /* Among competing flows, the highest rate is more than a fair share. */
         lower_rate(pacer, count / span_us, PHASE_DRAIN);
@@ -201,6 +203,16 @@ static void end_round(struct pacer *pacer, uint64_t now_us) {
     pacer->round_lost = 0;
 }
 
+/* If jitter passed for a queue, random loss would lower the rate without end. */
+static void measure_jitter(struct pacer *pacer, double queue_us) {
+    double change_us =
+        larger_real(queue_us - pacer->alone_us, pacer->alone_us - queue_us);
+
+    pacer->jitter_us +=
+        (clamp_real(change_us, 0, JITTER_MAX_US) - pacer->jitter_us) / 4;
+    pacer->alone_us = queue_us;
+}
+
 void pacer_deliver(struct pacer *pacer, uint64_t now_us,
                    const struct pacer_stamp *stamp, double rtt_min_us) {
     double queue_us = (double)(now_us - stamp->sent_us) - rtt_min_us;
@@ -213,6 +225,9 @@ void pacer_deliver(struct pacer *pacer, uint64_t now_us,
 
     if (pacer->round_rate == 0 || queue_us < pacer->round_queue_us) {
         pacer->round_queue_us = queue_us;
+    }
+    if (stamp->is_alone && pacer->delivered == stamp->delivered + 1) {
+        measure_jitter(pacer, queue_us);
     }
     pacer->in_flight--;
     pacer->delivered_us = now_us;

@@ -25,6 +25,8 @@ struct pacer {
     double rtt_us; /* smoothed; 0 if unknown */
     double rtt_min_us;
     uint64_t rtt_min_at_us;
+    double jitter_us; /* the variation of delay that this load does not cause */
+    double alone_us; /* the delay of the last request that had no other ahead */
     uint64_t delivered;
     uint64_t delivered_us; /* when the newest piece arrived */
     uint64_t requested_us; /* when that piece was requested */

@@ -478,8 +478,9 @@ static void count_delivery(struct payload_download *transfer,
 /* What was requested before a response, and is still missing, is lost soon. */
 static void match_response(struct payload_download *transfer, uint16_t serial,
                            size_t word, uint64_t bit) {
+    const struct pacer *pacer = &transfer->path->pacer;
     uint64_t lost_us = transfer->all->clock_us + 1000 +
-                       (uint64_t)(transfer->path->pacer.rtt_min_us / 4);
+                       (uint64_t)(pacer->rtt_min_us / 4 + 2 * pacer->jitter_us);
     struct piece_request *at = transfer->oldest;
 
     for (; at != NULL && (uint16_t)(at->serial - serial) > INT16_MAX;
