@@ -32,7 +32,12 @@ class NamedSwarm(CommitteeSwarm):
         self.skip_syncs()
         self.preloads.append(named_library("hosts_file"))
         self.environment |= preload_variables(self.preloads[-1])
-        creation = creation or ("create", "--members=2", *save_model(directory, 1))
+        creation = creation or (
+            "create",
+            "--members=2",
+            "--bits=64",
+            *save_model(directory, 1),
+        )
         done = self.run(
             "qres",
             "swarm",

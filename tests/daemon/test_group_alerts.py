@@ -6,7 +6,6 @@ Usage: test_group_alerts.py BUILD [long | CASE...]. Prints TAP.
 
 from __future__ import annotations
 
-import json
 import random
 import sys
 from collections.abc import Callable, Iterable
@@ -16,7 +15,7 @@ from typing import Any
 from harness import BUILD, NAMES, swarm_directory, tap, wait_until
 from preload_library import named_library
 from test_committee_stalls import check
-from test_left_out import HOOK, WEIGHTS, alerts, prepare_hook
+from test_left_out import HOOK, WEIGHTS, alerts, prepare_hook, train
 from test_operations import install
 from test_swarm_create import CreatedSwarm, RealTimeSwarm, save_model
 from vector_swarm import MODEL
@@ -32,7 +31,7 @@ class Scripts:
         self.swarm = swarm
         self.active = set(swarm.numbers)
         self.fields: dict[int, dict[str, Any]] = {}  # replace those of a submission
-        self.bodies: dict[int, str] = {}
+        self.bodies: dict[int, str | bytes] = {}
         self.answers: dict[int, tuple[int, Any]] = {}  # the latest outcomes
         self.draws = random.Random(1)
 
@@ -46,12 +45,10 @@ class Scripts:
     def submit(self) -> None:
         for number in sorted(self.active):
             if number not in self.bodies or self.post(number):
-                body = {"change": [self.draws.randrange(-99, 99) / 100
-                                   for _ in range(WEIGHTS)],
-                        "initial": self.swarm.get(number, f"{MODEL}/policy")["initial"],
-                        **self.fields.get(number, {})}
-                self.bodies[number] = json.dumps(
-                    {key: value for key, value in body.items() if value is not None})
+                change = [self.draws.uniform(-1, 1) for _ in range(WEIGHTS)]
+                self.bodies[number] = train(
+                    self.swarm, number,
+                    **{"change": change, **self.fields.get(number, {})})
                 self.post(number)
 
     def run_until(self, condition: Callable[[], object], what: str) -> None:
@@ -93,7 +90,8 @@ class Scripts:
 
 
 def options(directory: Path, round_s: int, *more: str) -> list[str]:
-    return [*save_model(directory, WEIGHTS), "--masked", "--round", str(round_s), *more]
+    return [*save_model(directory, WEIGHTS), "--masked", "--group", "3",
+            "--round", str(round_s), *more]
 
 
 def one_group_names_its_absent_member(directory: Path) -> None:
@@ -196,7 +194,7 @@ def members_with_outdated_changes_name_the_absent_one(directory: Path) -> None:
             swarm.request(number, f"{MODEL}/trainer?state=supervised", "")
 
         def is_named() -> bool:
-            body = json.dumps({**json.loads(scripts.bodies[1]), "parent": "0" * 64})
+            body = train(swarm, 1, [1] * WEIGHTS, parent="0" * 64)
             if scripts.answers.pop(1, None):  # once for each model
                 for number in slow:
                     answers[number] = swarm.request(number, f"{MODEL}?timeout=0", body)
@@ -235,7 +233,7 @@ def a_corrupt_upload_gives_one_event(directory: Path) -> None:
         swarm.start(2)
         swarm.preloads.append(named_library("damaged_upload"))
         swarm.start(3)
-        (directory / "wrong-lane").touch()
+        (directory / "wrong-key").touch()
         scripts.expect_stall((1, 2, 3), "group_fault", 1, 2, 3)
         scripts.run_until(lambda: "group-fault fleet" in events(), "the event")
         assert swarm.metric(1, "qres_training_group_faults_total") >= 5
@@ -245,7 +243,7 @@ def a_corrupt_upload_gives_one_event(directory: Path) -> None:
         # The others have masked their changes, so this model allows no new one.
         del scripts.bodies[3]
         scripts.expect_expiry(2, "has already masked other changes")
-        (directory / "wrong-lane").unlink()
+        (directory / "wrong-key").unlink()
         scripts.expect_training()
         wait_until(lambda: "resumed fleet" in events(), "the end")
         assert "stalled fleet" in events()

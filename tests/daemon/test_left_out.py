@@ -6,11 +6,12 @@ Usage: test_left_out.py BUILD [CASE...]. Prints TAP.
 
 from __future__ import annotations
 
-import json
 import random
 import socket
 import sys
 
+import numpy as np
+from exact_bodies import make_body, read_parent
 from harness import BUILD, NAMES, swarm_directory, tap, wait_until
 from stepped_swarm import DAY_S
 from test_committee import ask
@@ -28,6 +29,12 @@ def prepare_hook(directory):
     return (directory / "events").read_text
 
 
+def train(swarm, number, change, **fields):
+    """Returns a submission that is based on the member's newest model."""
+    parent = read_parent(swarm, number, np.zeros(WEIGHTS, np.float32))
+    return make_body(swarm, number, parent, change, **fields)
+
+
 def submit(swarm, numbers):
     """Each member repeats its change until it has an outcome, like a script."""
     bodies = vars(swarm).setdefault("bodies", {})
@@ -35,9 +42,8 @@ def submit(swarm, numbers):
         if number in bodies and swarm.request(
                 number, f"{MODEL}?timeout=0", bodies[number])[0] == 504:
             continue
-        bodies[number] = json.dumps({
-            "change": [random.randrange(-99, 99) / 100 for _ in range(WEIGHTS)],
-            "initial": swarm.get(number, f"{MODEL}/policy")["initial"]})
+        bodies[number] = train(swarm, number,
+                               [random.uniform(-1, 1) for _ in range(WEIGHTS)])
         swarm.request(number, f"{MODEL}?timeout=0", bodies[number])
 
 

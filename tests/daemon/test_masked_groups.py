@@ -335,7 +335,7 @@ def damaged_uploads_never_enter_a_model(directory: Path) -> None:
         for number in run.numbers:
             run.start_script(number)
         run.wait_for_all("start")
-        for fault in "wrong-key", "wrong-lane", "wrong-signature":
+        for fault in "wrong-key", "wrong-id", "wrong-signature":
             before = count_faults()
             (directory / fault).touch()
             run.wait_for_steps(5)

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
-import http.client
-import json
 import struct
 import subprocess
 import time
@@ -14,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
+from exact_bodies import Parent, make_body, read_parent
 from harness import HANG_LIMIT_S, read_response
 from http_api import check_answer
 from stepped_swarm import Policy, SteppedSwarm
@@ -25,11 +23,6 @@ TRUSTING = "create", "--bits", "64"
 DEFAULT = ("create",)
 UNTRUSTING = "create", "--untrusted"
 
-BINARY = "application/vnd.qres.model"
-# The header of a model with three binary64 weights (spec/exact_steps.md 2).
-HEADER = (hashlib.blake2b(b"qres arrays 1Tf" + struct.pack("<BBQ", 8, 1, 3),
-                          digest_size=32).digest() + struct.pack("<I20x", 3))
-
 
 class TrainingSwarm(SteppedSwarm):
     """The first option is the action. Steps last 20 s, and weights start at 0."""
@@ -37,7 +30,7 @@ class TrainingSwarm(SteppedSwarm):
     def __init__(self, build: Path, directory: Path, nodes: int, *options: str) -> None:
         super().__init__(build, directory, nodes, *options)
         # By member, the value of an unanswered change and the model that it refers to.
-        self.parents: dict[int, tuple[float, str, Any]] = {}
+        self.parents: dict[int, tuple[float, Parent | None]] = {}
 
     @staticmethod
     def create(build: Path, directory: Path, nodes: int,
@@ -82,12 +75,6 @@ class TrainingSwarm(SteppedSwarm):
     def url(self, number: int) -> str:
         return f"http://127.0.0.1:{self.http[number]}"
 
-    def send(self, number: int, path: str, body: Any = None,
-             **headers: str) -> http.client.HTTPConnection:
-        if isinstance(body, bytes):
-            headers["Content-Type"] = BINARY
-        return super().send(number, path, body, **headers)
-
     def ask(self, number: int, suffix: str,
             body: str | bytes | None = None) -> tuple[int, Any]:
         """Requests a model route. The response must match docs/openapi.json."""
@@ -96,25 +83,10 @@ class TrainingSwarm(SteppedSwarm):
                      MODEL + suffix.partition("?")[0], response)
         return response.status, response.json()
 
-    def read_arrays(self, number: int) -> tuple[str, Any]:
-        """Returns the digest and the weights of the newest model of an exact swarm."""
-        response = read_response(self.send(number, MODEL, Accept=BINARY))
-        if response.status == 404:
-            return "0" * 64, np.zeros(3)
-        head = response.body[4:4 + struct.unpack_from("<I", response.body)[0]]
-        return json.loads(head)["digest"], np.frombuffer(response.body[-24:], "<f8")
-
     def body(self, number: int, value: float, **fields: Any) -> str | bytes:
-        policy = self.get(number, f"{MODEL}/policy")
-        fields["initial"] = policy["initial"]
-        if policy["projection"] != "arrays":
-            return json.dumps({"change": [value] * 3, **fields})
         if number not in self.parents or self.parents[number][0] != value:
-            self.parents[number] = value, *self.read_arrays(number)
-        _, parent, weights = self.parents[number]
-        head = json.dumps({"parent": parent, **fields}).encode()
-        return (struct.pack("<I", len(head)) + head + HEADER
-                + (weights + value).astype("<f8").tobytes() + HEADER + bytes(24))
+            self.parents[number] = value, read_parent(self, number, np.zeros(3))
+        return make_body(self, number, self.parents[number][1], [value] * 3, **fields)
 
     def submit(self, number: int, value: float, **fields: Any) -> tuple[int, Any]:
         """Does not wait, so the status of a pending change is 504."""

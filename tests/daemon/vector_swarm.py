@@ -21,6 +21,7 @@ from recorder_fixture import HANG_LIMIT_S, read_response, send_request, wait_unt
 from recorder_group import RecorderGroup
 
 MODEL = "/api/v1/model"
+BINARY = "application/vnd.qres.model"
 
 
 class Swarm(RecorderGroup):
@@ -63,13 +64,14 @@ class Swarm(RecorderGroup):
                     program=qresd or "qresd", stdin=subprocess.DEVNULL)
         self.http[number] = self.recorders[number].wait_for_http()
 
-    def send(self, number: int, path: str, body: str | None = None,
+    def send(self, number: int, path: str, body: str | bytes | None = None,
              **headers: str) -> http.client.HTTPConnection:
         """Sends a GET, or a POST if there is a body, and does not wait."""
+        kind = BINARY if isinstance(body, bytes) else "application/json"
         return send_request(self.http[number], "GET" if body is None else "POST", path,
-                            body, {"Content-Type": "application/json", **headers})
+                            body, {"Content-Type": kind, **headers})
 
-    def request(self, number: int, path: str, body: str | None = None,
+    def request(self, number: int, path: str, body: str | bytes | None = None,
                 **headers: str) -> tuple[int, Any]:
         return receive(self.send(number, path, body, **headers))
 

@@ -24,6 +24,7 @@ enum {
     PROBE_SLACK_US = 10000,
     PROBE_MAX_US = 4000000,
     STALL_US = 3000000,
+    VAIN_MAX = 6,
     LATE_MAX_US = 250000
 };
 
@@ -31,6 +32,7 @@ struct transfer_path {
     struct transfer_path *next; /* used less recently */
     struct qres_address address;
     unsigned users; /* downloads */
+    unsigned vain;  /* lone requests that were lost since the last full piece */
     struct pacer pacer;
     struct transfer_ration *rations;
 };
@@ -289,6 +291,7 @@ static void settle_piece_requests(struct payload_download *transfer) {
         pacer_settle(&transfer->all->shared, &request->shared_stamp, count,
                      lost);
         pacer_fit_burst(pacer, &request->stamp, count, count - lost);
+        transfer->path->vain += request->stamp.is_alone && lost == count;
         retire_piece_request(transfer);
     }
 }
@@ -518,6 +521,9 @@ static enum transfer_state take_response(struct payload_download *transfer,
         (transfer->is_sized && total != transfer->size)) {
         return TRANSFER_REFUSED;
     }
+    if (size == step) {
+        transfer->path->vain = 0;
+    }
     set_source_silent(transfer, false);
     transfer->quiet_us = transfer->all->clock_us;
     if (!transfer->is_sized) {
@@ -678,6 +684,10 @@ void transfer_set_source(struct payload_download *transfer, uint64_t now_us,
     }
     pacer_restart(&transfer->path->pacer);
     drive_in_turn(transfer);
+}
+
+bool transfer_loses_pieces(const struct payload_download *transfer) {
+    return transfer->path != NULL && transfer->path->vain >= VAIN_MAX;
 }
 
 enum transfer_state transfer_get_state(const struct payload_download *transfer,

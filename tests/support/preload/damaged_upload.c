@@ -22,14 +22,11 @@ int crypto_scalarmult_curve25519(byte *out, const byte *secret,
     return result;
 }
 
-/* One lane is wrong before the upload is signed. Links request 64 bytes. */
-int crypto_stream_chacha20_ietf(byte *out, length size, const byte *nonce,
-                                const byte *key) {
-    int result = CALL_NEXT(crypto_stream_chacha20_ietf, out, size, nonce, key);
+/* The lanes do not match the id that is signed. */
+int crypto_generichash_final(void *state, byte *out, size_t size) {
+    int result = CALL_NEXT(crypto_generichash_final, state, out, size);
 
-    if (size > 64 && access("wrong-lane", F_OK) == 0) {
-        out[66]++;
-    }
+    out[0] ^= access("wrong-id", F_OK) == 0;
     return result;
 }
 
