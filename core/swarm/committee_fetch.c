@@ -300,7 +300,8 @@ static int check_download(struct qres_committee *member) {
     if (committee_has_payloads(member)) {
         enum payload_state state = qres_committee_fetch_model(member, result);
 
-        if (source != NULL && member->is_download_candidate) {
+        if (source != NULL && member->is_download_candidate &&
+            state != PAYLOAD_ARRIVING) {
             source->cannot_serve = state == PAYLOAD_STALLED;
         }
         if (state != PAYLOAD_READY) {
@@ -335,9 +336,13 @@ static void judge_candidate_source(struct qres_committee *member) {
     struct committee_peer *source =
         qres_committee_find(member, download->source);
 
-    if (source != NULL && (download->window.held != 0 ||
-                           download->retry.tries >= FETCH_STALLED_TRIES)) {
-        source->cannot_serve = download->window.held == 0;
+    if (source == NULL) {
+        return;
+    }
+    if (download->window.held == 0) {
+        source->cannot_serve |= download->retry.tries >= FETCH_STALLED_TRIES;
+    } else if (!committee_has_payloads(member)) { /* else its model decides */
+        source->cannot_serve = 0;
     }
 }
 

@@ -119,7 +119,7 @@ TASKS: dict[str, Callable[[], Task]] = {
     "regression": lambda: make_regression(300),
     "small": lambda: make_regression(60),
     "drift": lambda: make_drift(4000, 10),
-    "million": lambda: make_drift(10**6, 16),
+    "million": lambda: make_drift(10**6, 5),
 }
 
 

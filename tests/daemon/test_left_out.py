@@ -61,7 +61,7 @@ def alerts(swarm, number, kind):
 
 def names_a_bad_uplink(directory):
     model = save_model(directory, WEIGHTS)
-    with RealTimeSwarm(BUILD, directory, 3, *model, "--round", "4", speed=20) as swarm:
+    with RealTimeSwarm(BUILD, directory, 3, *model, "--round", "4", speed=10) as swarm:
         events = prepare_hook(directory)
         swarm.start_all(*HOOK)
 

@@ -243,8 +243,6 @@ enum payload_state payload_fetch_change(void *context, uint32_t author,
     }
     if (payload->download == NULL) {
         payload->verdict = state;
-    } else if (transfer_loses_pieces(payload->download)) {
-        return PAYLOAD_STALLED; /* a short turn would end before a stall */
     }
     return state;
 }

@@ -32,7 +32,7 @@ struct transfer_path {
     struct transfer_path *next; /* used less recently */
     struct qres_address address;
     unsigned users; /* downloads */
-    unsigned vain;  /* lone requests that were lost since the last full piece */
+    unsigned vain;  /* silences that a mark has ended, since a full piece */
     struct pacer pacer;
     struct transfer_ration *rations;
 };
@@ -291,7 +291,6 @@ static void settle_piece_requests(struct payload_download *transfer) {
         pacer_settle(&transfer->all->shared, &request->shared_stamp, count,
                      lost);
         pacer_fit_burst(pacer, &request->stamp, count, count - lost);
-        transfer->path->vain += request->stamp.is_alone && lost == count;
         retire_piece_request(transfer);
     }
 }
@@ -523,6 +522,8 @@ static enum transfer_state take_response(struct payload_download *transfer,
     }
     if (size == step) {
         transfer->path->vain = 0;
+    } else if (!is_piece && transfer->is_silent) {
+        transfer->path->vain++;
     }
     set_source_silent(transfer, false);
     transfer->quiet_us = transfer->all->clock_us;
@@ -686,10 +687,6 @@ void transfer_set_source(struct payload_download *transfer, uint64_t now_us,
     drive_in_turn(transfer);
 }
 
-bool transfer_loses_pieces(const struct payload_download *transfer) {
-    return transfer->path != NULL && transfer->path->vain >= VAIN_MAX;
-}
-
 enum transfer_state transfer_get_state(const struct payload_download *transfer,
                                        uint64_t now_us) {
     uint64_t waited_us;
@@ -697,7 +694,8 @@ enum transfer_state transfer_get_state(const struct payload_download *transfer,
     if (transfer->state != TRANSFER_RUNNING) {
         return transfer->state;
     }
-    if (transfer->path == NULL) {
+    /* A path that drops large datagrams must not cost STALL_US each time. */
+    if (transfer->path == NULL || transfer->path->vain >= VAIN_MAX) {
         return TRANSFER_STALLED;
     }
     waited_us = steady_time(transfer->all, now_us) - transfer->waiting_us;

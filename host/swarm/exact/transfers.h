@@ -85,7 +85,4 @@ void transfer_set_source(struct payload_download *transfer, uint64_t now_us,
 enum transfer_state transfer_get_state(const struct payload_download *transfer,
                                        uint64_t now_us);
 
-/* Whether the source responds, but its pieces have long been lost on the way. */
-bool transfer_loses_pieces(const struct payload_download *transfer);
-
 #endif
