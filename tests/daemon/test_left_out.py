@@ -135,7 +135,8 @@ def ends_a_warning_after_a_restart(directory):
 
 def keeps_and_reports_the_budget(directory):
     """Early steps would send many times the budget."""
-    options = *save_model(directory, WEIGHTS), "--daily-bytes", "200K", "--early-steps"
+    options = (*save_model(directory, WEIGHTS), "--bits", "4", "--daily-bytes", "200K",
+               "--early-steps")
     with CreatedSwarm(BUILD, directory, 2, *options) as swarm:
         swarm.start(1)
         swarm.start(2)

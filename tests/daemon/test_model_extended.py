@@ -170,12 +170,18 @@ def an_outdated_change_is_refused(directory):
         swarm.connect(swarm.numbers)
         digests = [ZEROS]
         for _ in range(9):
-            digests.append(train(swarm, digests[-1])["digest"])
+            answers = finish(swarm, {1: {"abstain": True, "parent": digests[-1]},
+                                     2: {"change": [1] * 3, "parent": digests[-1]}})
+            digests.append(answers[2]["digest"])
         for parent in digests[0], digests[1], "ab" * 32:
             status, answer = post(swarm, 1, change=[100] * 3, parent=parent)
             assert (status, answer["code"]) == (409, "consumed"), answer
             assert "8 applied steps" in answer["message"]
-        assert train(swarm, digests[2], 2)["exact_coefficients"] == [11] * 3
+        status, answer = post(swarm, 2, change=[100] * 3, parent=digests[7])
+        assert status == 409 and "has already counted" in answer["message"], answer
+        model = finish(swarm, {1: {"change": [2] * 3, "parent": digests[2]},
+                               2: {"change": [2] * 3, "parent": digests[9]}})[1]
+        assert model["exact_coefficients"] == [11] * 3
 
 
 def a_late_change_is_dropped_and_its_member_awaited_again(directory):
@@ -299,7 +305,9 @@ def serve_echo(policy):
 
     class Echo(BaseHTTPRequestHandler):
         def do_GET(self):
-            self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n" + json.dumps(policy).encode())
+            status, body = ((200, policy) if self.path.endswith("/policy")
+                            else (404, {"code": "model", "message": "no model"}))
+            self.wfile.write(f"HTTP/1.0 {status} -\r\n\r\n{json.dumps(body)}".encode())
 
         def do_POST(self):
             body = self.rfile.read(int(self.headers["Content-Length"]))

@@ -6,6 +6,7 @@ Usage: test_model_submissions.py BUILD [CASE...]. Prints TAP.
 
 from __future__ import annotations
 
+import re
 import sys
 import warnings
 from contextlib import closing
@@ -46,10 +47,10 @@ def start_client(swarm, number):
     return client
 
 
-def run_average(swarm, number, *options):
+def run_average(swarm, number, *options, base="initial.npz"):
     np.savez(swarm.directory / "trained.npz", w=np.ones(3))
     return swarm.run("qres", "swarm", "average", "trained.npz", "--model",
-                     "initial.npz", "--base", "initial.npz", "-o", "out.npz", "--force",
+                     "initial.npz", "--base", base, "-o", "out.npz", "--force",
                      "--timeout", "0", "--url", swarm.url(number), *options)
 
 
@@ -93,7 +94,8 @@ def a_retry_after_a_power_failure_counts_once(directory):
             fail_power(synced)
             swarm.terminate(4)  # a clean stop does not remove the doubt
             swarm.connect([4])
-            assert "may already have" in str(swarm.submit(4, 1))
+            assert re.search("may already have|was counted before",
+                             str(swarm.submit(4, 1)))
             swarm.apply(OTHERS)
             assert times_listed(swarm, 4) == 1
             model = swarm.apply(swarm.numbers, 2)
@@ -120,11 +122,13 @@ def a_retry_after_a_restart_returns_the_model(directory):
         swarm.apply(OTHERS)
         assert times_listed(swarm, 4) == 1
 
-        # Once the result has been delivered, equal values are a new change.
+        # Also after its result, the same command is a retry.
         swarm.pass_steps(4)
         swarm.kill(4)
         swarm.connect([4])
-        assert run_average(swarm, 4).returncode == 1
+        assert run_average(swarm, 4).returncode == 0
+        swarm.apply(OTHERS)
+        assert times_listed(swarm, 4) == 1
 
 
 def a_parent_identifies_a_retry_after_a_lost_response(directory):
@@ -183,7 +187,9 @@ def a_change_submitted_without_waiting_stays_an_hour(directory):
         assert swarm.apply(OTHERS)["contributors"] == [1, 2, 3, 4]
         client = start_client(swarm, 4)
         raises(TimeoutError, "", client.average, {"w": np.ones(3)})
-        assert run_average(swarm, 3).returncode == 1
+        swarm.qres("swarm", "model", "--model", "initial.npz", "-o", "base.npz",
+                   "--url", swarm.url(3))
+        assert run_average(swarm, 3, base="base.npz").returncode == 1
         swarm.kill(1)
         swarm.kill(2)
         swarm.pass_steps(3600 / swarm.round_s + 10)
@@ -207,7 +213,8 @@ def only_abandoned_changes_expire(directory):
             abandon(swarm, 4, 50)
             assert "withdrew" in swarm.log(4) and "withdrew" not in swarm.log(1)
             model = swarm.apply((2, 3))
-            assert receive(waiting) == (200, model) and not any(model["coefficients"])
+            assert receive(waiting) == (200, model) and 4 not in model["contributors"]
+            assert not start_client(swarm, 2).last.weights.any()
             swarm.pass_steps(1)
             status, answer = swarm.submit(4, 50)
             if swarm.ask(4, "/policy")[1]["paced"]:

@@ -704,8 +704,12 @@ static bool bypasses_groups(const struct stall_watch *watch) {
 /* The contributors of a masked swarm submit for whole groups. */
 static void count_omissions(struct stall_watch *watch, unsigned events) {
     struct qres_committee_model model;
-    /* A model can list a masked group without counting it. */
-    bool is_dropped = qres_training_has_groups(watch->training) &&
+    /*
+     * These changes end with the model that misses them, which can even list a
+     * masked group without counting it.
+     */
+    bool is_dropped = (qres_training_has_groups(watch->training) ||
+                       qres_training_has_payloads(watch->training)) &&
                       (events & QRES_COMMITTEE_DROPPED) != 0;
 
     if (watch->training->is_masked || bypasses_groups(watch) ||
