@@ -46,6 +46,10 @@ static void poll_change(struct qres_committee *member,
         qres_committee_signed_update(member, peer) + 2,
         peer->step.is_wanted ? &proposal->from : &peer->address);
 
+    if (state == PAYLOAD_INVALID && peer->step.is_uploading &&
+        committee_has_groups(member)) {
+        qres_committee_note_fault(member, GROUP_FAULT_UPLOAD, peer->number);
+    }
     peer->step.is_uploading = state == PAYLOAD_ARRIVING;
     if (state == PAYLOAD_READY) {
         peer->step.lacks_payload = 0;

@@ -75,7 +75,7 @@ enum group_refusal {
 enum group_fault {
     GROUP_FAULT_NONE,
     GROUP_FAULT_OFFER,  /* `faulty_node` has an invalid signature or key */
-    GROUP_FAULT_UPLOAD, /* its update has an invalid signature */
+    GROUP_FAULT_UPLOAD, /* its signature or payload is invalid */
     GROUP_FAULT_SUM     /* the sum of its group has failed the check */
 };
 
