@@ -71,7 +71,7 @@ static void store_extension(const struct qres_committee_config *config,
     }
 }
 
-/* Writes the change, if the submission has one, and changes nothing on error. */
+/* Writes the submission's change, if any, and changes nothing on error. */
 static int store_change(struct qres_committee *member,
                         const struct qres_committee_submission *submission,
                         const struct qres_committee_extension *extension) {

@@ -370,7 +370,7 @@ void submission_convert(struct committee_host *committee);
  * committee->refusal. The first sets `values` to the change, for noise.
  */
 int submission_subtract(struct committee_host *committee);
-/* Compresses the trained model, or the member's plus `noised` if that is set. */
+/* Compresses the trained model, or the member's plus `noised` if given. */
 int submission_spool(struct committee_host *committee, const int32_t *noised,
                      struct payload_submission *payload);
 

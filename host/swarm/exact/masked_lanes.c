@@ -1,5 +1,5 @@
 /*
- * masked_lanes.c: masks a member's change in lanes of 64 bits, and adds them up.
+ * masked_lanes.c: masks a member's change in 64-bit lanes, and adds them up.
  *
  * Module: swarm/exact. Spec: spec/exact_steps.md 6.
  */
@@ -48,13 +48,13 @@ static void add_dither(struct masking_job *job, enum value_type type,
     const struct float_format format = value_format(type);
     const uint64_t size = value & ~value_sign(type);
     /* The gap below a power of two is the smaller one. */
-    const int biased = size == 0 ? 0 : (int)((size - 1) >> format.fraction_bits);
+    const int biased =
+        size == 0 ? 0 : (int)((size - 1) >> format.fraction_bits);
     const int gap = (biased == 0 ? 1 : biased) + 1 -
                     (1 << (format.exponent_bits - 1)) - format.fraction_bits;
 
     qres_wide_add_integer(&job->sum, 2 * random + 1 - (1 << DITHER_BITS),
-                          gap - DITHER_BITS - 1,
-                          (int64_t)job->masking->weight);
+                          gap - DITHER_BITS - 1, (int64_t)job->masking->weight);
 }
 
 static void weigh_block(struct masking_job *job,
@@ -62,7 +62,8 @@ static void weigh_block(struct masking_job *job,
                         const uint8_t *base) {
     const enum value_type type = block->type;
     const int64_t weight = (int64_t)job->masking->weight;
-    const uint8_t *random = draw_stream(job, job->masking->dither, block->count);
+    const uint8_t *random =
+        draw_stream(job, job->masking->dither, block->count);
 
     for (size_t i = 0; i < block->count; i++) {
         uint64_t value = value_load(type, values, i);

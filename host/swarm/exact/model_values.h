@@ -54,7 +54,7 @@ static inline uint64_t value_key(enum value_type type, uint64_t bits) {
     return bits ^ (sign - (sign >> (8 * value_width(type) - 1)));
 }
 
-/* Returns 0 for a finite value. An exponent of all ones carries into the sign. */
+/* Returns 0 for a finite value. A full exponent carries into the sign. */
 static inline uint64_t value_overflow(enum value_type type, uint64_t bits) {
     uint64_t hidden = UINT64_C(1) << value_format(type).fraction_bits;
     uint64_t sign = type == VALUE_I64 ? 0 : value_sign(type);
