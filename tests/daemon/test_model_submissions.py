@@ -6,6 +6,7 @@ Usage: test_model_submissions.py BUILD [CASE...]. Prints TAP.
 
 from __future__ import annotations
 
+import re
 import sys
 import warnings
 from contextlib import closing
@@ -19,7 +20,13 @@ swarm_package.prepare_import()
 
 import numpy as np  # noqa: E402
 import qres  # noqa: E402
-from training_swarm import RELEASED, TRUSTING, UNTRUSTING, TrainingSwarm  # noqa: E402
+from training_swarm import (  # noqa: E402
+    DEFAULT,
+    RELEASED,
+    TRUSTING,
+    UNTRUSTING,
+    TrainingSwarm,
+)
 
 OTHERS = 1, 2, 3
 
@@ -40,10 +47,10 @@ def start_client(swarm, number):
     return client
 
 
-def run_average(swarm, number, *options):
+def run_average(swarm, number, *options, base="initial.npz"):
     np.savez(swarm.directory / "trained.npz", w=np.ones(3))
     return swarm.run("qres", "swarm", "average", "trained.npz", "--model",
-                     "initial.npz", "--base", "initial.npz", "-o", "out.npz", "--force",
+                     "initial.npz", "--base", base, "-o", "out.npz", "--force",
                      "--timeout", "0", "--url", swarm.url(number), *options)
 
 
@@ -55,7 +62,7 @@ def notices_of(call, *arguments, **keywords):
 
 
 def a_retry_after_a_crash_counts_once(directory):
-    for swarm in swarms(directory, RELEASED, TRUSTING):
+    for swarm in swarms(directory, RELEASED, TRUSTING, DEFAULT):
         with swarm:
             swarm.connect(swarm.numbers)
             for count, moment in enumerate((0, 0.3, 0.7, 1.1), 1):
@@ -77,7 +84,7 @@ def a_retry_after_a_power_failure_counts_once(directory):
         record.write_bytes(synced[:56] + b"the identifier of an earlier boot...")
         swarm.connect([4])
 
-    for swarm in swarms(directory, RELEASED, TRUSTING):
+    for swarm in swarms(directory, RELEASED, TRUSTING, DEFAULT):
         with swarm:
             swarm.connect(swarm.numbers)
             record, = swarm.directory.glob("state4/swarm/*/submission")
@@ -87,7 +94,8 @@ def a_retry_after_a_power_failure_counts_once(directory):
             fail_power(synced)
             swarm.terminate(4)  # a clean stop does not remove the doubt
             swarm.connect([4])
-            assert "may already have" in str(swarm.submit(4, 1))
+            assert re.search("may already have|was counted before",
+                             str(swarm.submit(4, 1)))
             swarm.apply(OTHERS)
             assert times_listed(swarm, 4) == 1
             model = swarm.apply(swarm.numbers, 2)
@@ -114,11 +122,13 @@ def a_retry_after_a_restart_returns_the_model(directory):
         swarm.apply(OTHERS)
         assert times_listed(swarm, 4) == 1
 
-        # Once the result has been delivered, equal values are a new change.
+        # Also after its result, the same command is a retry.
         swarm.pass_steps(4)
         swarm.kill(4)
         swarm.connect([4])
-        assert run_average(swarm, 4).returncode == 1
+        assert run_average(swarm, 4).returncode == 0
+        swarm.apply(OTHERS)
+        assert times_listed(swarm, 4) == 1
 
 
 def a_parent_identifies_a_retry_after_a_lost_response(directory):
@@ -141,7 +151,7 @@ def clients_continue_after_an_unknown_outcome(directory):
         swarm.pass_steps(2)
         return models[-1]
 
-    for swarm in swarms(directory, RELEASED, TRUSTING):
+    for swarm in swarms(directory, RELEASED, TRUSTING, DEFAULT):
         with swarm:
             swarm.connect(swarm.numbers)
             run_average(swarm, 4)
@@ -177,7 +187,9 @@ def a_change_submitted_without_waiting_stays_an_hour(directory):
         assert swarm.apply(OTHERS)["contributors"] == [1, 2, 3, 4]
         client = start_client(swarm, 4)
         raises(TimeoutError, "", client.average, {"w": np.ones(3)})
-        assert run_average(swarm, 3).returncode == 1
+        swarm.qres("swarm", "model", "--model", "initial.npz", "-o", "base.npz",
+                   "--url", swarm.url(3))
+        assert run_average(swarm, 3, base="base.npz").returncode == 1
         swarm.kill(1)
         swarm.kill(2)
         swarm.pass_steps(3600 / swarm.round_s + 10)
@@ -185,7 +197,7 @@ def a_change_submitted_without_waiting_stays_an_hour(directory):
 
 
 def the_change_of_a_killed_client_expires(directory):
-    with TrainingSwarm(BUILD, directory, 4, *TRUSTING) as swarm:
+    with TrainingSwarm(BUILD, directory, 4, *DEFAULT) as swarm:
         swarm.connect(swarm.numbers)
         with closing(swarm.send(4, f"{MODEL}?timeout=1e6", swarm.body(4, 50))):
             swarm.pass_steps(1)
@@ -194,14 +206,15 @@ def the_change_of_a_killed_client_expires(directory):
 
 
 def only_abandoned_changes_expire(directory):
-    for swarm in swarms(directory, RELEASED, TRUSTING):
+    for swarm in swarms(directory, RELEASED, TRUSTING, DEFAULT):
         with swarm:
             swarm.connect(swarm.numbers)
             waiting = swarm.send(1, f"{MODEL}?timeout=1e6", swarm.body(1, 0))
             abandon(swarm, 4, 50)
             assert "withdrew" in swarm.log(4) and "withdrew" not in swarm.log(1)
             model = swarm.apply((2, 3))
-            assert receive(waiting) == (200, model) and not any(model["coefficients"])
+            assert receive(waiting) == (200, model) and 4 not in model["contributors"]
+            assert not start_client(swarm, 2).last.weights.any()
             swarm.pass_steps(1)
             status, answer = swarm.submit(4, 50)
             if swarm.ask(4, "/policy")[1]["paced"]:
@@ -217,7 +230,7 @@ def only_abandoned_changes_expire(directory):
 
 
 def start_withdraws_unless_a_client_waits(directory):
-    with TrainingSwarm(BUILD, directory, 4, *TRUSTING) as swarm:
+    with TrainingSwarm(BUILD, directory, 4, *DEFAULT) as swarm:
         swarm.connect(swarm.numbers)
         waiting = swarm.send(1, f"{MODEL}?timeout=1e6", swarm.body(1, 0))
         swarm.submit(4, 50)
@@ -231,7 +244,7 @@ def start_withdraws_unless_a_client_waits(directory):
 
 def loss_and_examples_count_or_cause_a_notice(directory):
     expected = (4.5, ""), (3, "examples is ignored"), (None, "loss and examples")
-    for swarm, (loss, notice) in zip(swarms(directory, TRUSTING, UNTRUSTING, RELEASED),
+    for swarm, (loss, notice) in zip(swarms(directory, DEFAULT, UNTRUSTING, RELEASED),
                                      expected):
         with swarm:
             swarm.connect(swarm.numbers)
@@ -252,7 +265,7 @@ def loss_and_examples_count_or_cause_a_notice(directory):
 
 
 def invalid_reports_are_refused(directory):
-    with TrainingSwarm(BUILD, directory, 4, *TRUSTING) as swarm:
+    with TrainingSwarm(BUILD, directory, 4, *DEFAULT) as swarm:
         swarm.connect((1, 2))
         client = start_client(swarm, 1)
         for name, values in (("loss", (float("nan"), 1e39, "x", [1, 2])),

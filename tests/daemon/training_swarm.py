@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import struct
 import subprocess
 import time
@@ -12,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
+from exact_bodies import Parent, make_body, read_parent
 from harness import HANG_LIMIT_S, read_response
 from http_api import check_answer
 from stepped_swarm import Policy, SteppedSwarm
@@ -19,12 +19,18 @@ from vector_swarm import MODEL
 
 # The action of `qres swarm` and its options.
 RELEASED = "init", "--faults", "1", "--aggregation", "mean", "--momentum", "0"
-TRUSTING = ("create",)
+TRUSTING = "create", "--bits", "64"
+DEFAULT = ("create",)
 UNTRUSTING = "create", "--untrusted"
 
 
 class TrainingSwarm(SteppedSwarm):
     """The first option is the action. Steps last 20 s, and weights start at 0."""
+
+    def __init__(self, build: Path, directory: Path, nodes: int, *options: str) -> None:
+        super().__init__(build, directory, nodes, *options)
+        # By member, the value of an unanswered change and the model that it refers to.
+        self.parents: dict[int, tuple[float, Parent | None]] = {}
 
     @staticmethod
     def create(build: Path, directory: Path, nodes: int,
@@ -69,20 +75,26 @@ class TrainingSwarm(SteppedSwarm):
     def url(self, number: int) -> str:
         return f"http://127.0.0.1:{self.http[number]}"
 
-    def ask(self, number: int, suffix: str, body: str | None = None) -> tuple[int, Any]:
+    def ask(self, number: int, suffix: str,
+            body: str | bytes | None = None) -> tuple[int, Any]:
         """Requests a model route. The response must match docs/openapi.json."""
         response = read_response(self.send(number, MODEL + suffix, body))
         check_answer("GET" if body is None else "POST",
                      MODEL + suffix.partition("?")[0], response)
         return response.status, response.json()
 
-    def body(self, number: int, value: float, **fields: Any) -> str:
-        initial = self.get(number, f"{MODEL}/policy")["initial"]
-        return json.dumps({"change": [value] * 3, "initial": initial, **fields})
+    def body(self, number: int, value: float, **fields: Any) -> str | bytes:
+        if number not in self.parents or self.parents[number][0] != value:
+            self.parents[number] = value, read_parent(self, number, np.zeros(3))
+        return make_body(self, number, self.parents[number][1], [value] * 3, **fields)
 
     def submit(self, number: int, value: float, **fields: Any) -> tuple[int, Any]:
         """Does not wait, so the status of a pending change is 504."""
-        return self.ask(number, "?timeout=0", self.body(number, value, **fields))
+        status, answer = self.ask(number, "?timeout=0",
+                                  self.body(number, value, **fields))
+        if status != 504:
+            self.parents.pop(number, None)
+        return status, answer
 
     def history(self, number: int) -> Any:
         return self.ask(number, "/history")[1]["models"]

@@ -84,9 +84,9 @@ static inline bool pack_narrow_mean(enum value_type type, int64_t sum,
     if (excess < 2 || exponent < 1) { /* too few bits to round, or subnormal */
         return false;
     }
-    size = (size >> excess) + ((size & ((UINT64_C(1) << excess) - 1)) +
-                                   (size >> excess & 1) >
-                               UINT64_C(1) << (excess - 1));
+    size = (size >> excess) +
+           ((size & ((UINT64_C(1) << excess) - 1)) + (size >> excess & 1) >
+            UINT64_C(1) << (excess - 1));
     *out = (((uint64_t)(exponent - 1) << fraction_bits) + size) |
            (sum < 0 ? value_sign(type) : 0);
     return true;

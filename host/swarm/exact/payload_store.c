@@ -104,7 +104,7 @@ void payload_store_hold(struct payload_store *store, struct held_model model) {
     store->next[slot] = model;
 }
 
-/* Returns false unless it is a whole model of this swarm, and memory suffices. */
+/* Returns false unless it is a model of this swarm, and memory suffices. */
 static bool hold_copy(struct payload_store *store, struct qres_cell bytes,
                       const uint8_t *id) {
     struct held_model model = {.size = bytes.size};

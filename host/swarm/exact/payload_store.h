@@ -87,8 +87,8 @@ int payload_store_submit_units(struct payload_store *store,
 /* Returns the most bytes that payload_store_save() writes. */
 size_t payload_store_save_bound(const struct qres_training *training);
 /* Writes the models of the result and the candidate, and returns their size. */
-size_t payload_store_save(struct payload_store *store,
-                          const uint8_t *candidate, uint8_t *out);
+size_t payload_store_save(struct payload_store *store, const uint8_t *candidate,
+                          uint8_t *out);
 
 /* The parts of a saved state. Either model can be empty. */
 struct saved_payloads {

@@ -24,6 +24,7 @@ enum {
     PROBE_SLACK_US = 10000,
     PROBE_MAX_US = 4000000,
     STALL_US = 3000000,
+    VAIN_MAX = 6,
     LATE_MAX_US = 250000
 };
 
@@ -31,6 +32,7 @@ struct transfer_path {
     struct transfer_path *next; /* used less recently */
     struct qres_address address;
     unsigned users; /* downloads */
+    unsigned vain;  /* silences that a mark has ended, since a full piece */
     struct pacer pacer;
     struct transfer_ration *rations;
 };
@@ -478,8 +480,9 @@ static void count_delivery(struct payload_download *transfer,
 /* What was requested before a response, and is still missing, is lost soon. */
 static void match_response(struct payload_download *transfer, uint16_t serial,
                            size_t word, uint64_t bit) {
+    const struct pacer *pacer = &transfer->path->pacer;
     uint64_t lost_us = transfer->all->clock_us + 1000 +
-                       (uint64_t)(transfer->path->pacer.rtt_min_us / 4);
+                       (uint64_t)(pacer->rtt_min_us / 4 + 2 * pacer->jitter_us);
     struct piece_request *at = transfer->oldest;
 
     for (; at != NULL && (uint16_t)(at->serial - serial) > INT16_MAX;
@@ -516,6 +519,11 @@ static enum transfer_state take_response(struct payload_download *transfer,
     if (total == 0 || total > transfer->size ||
         (transfer->is_sized && total != transfer->size)) {
         return TRANSFER_REFUSED;
+    }
+    if (size == step) {
+        transfer->path->vain = 0;
+    } else if (!is_piece && transfer->is_silent) {
+        transfer->path->vain++;
     }
     set_source_silent(transfer, false);
     transfer->quiet_us = transfer->all->clock_us;
@@ -686,7 +694,8 @@ enum transfer_state transfer_get_state(const struct payload_download *transfer,
     if (transfer->state != TRANSFER_RUNNING) {
         return transfer->state;
     }
-    if (transfer->path == NULL) {
+    /* A path that drops large datagrams must not cost STALL_US each time. */
+    if (transfer->path == NULL || transfer->path->vain >= VAIN_MAX) {
         return TRANSFER_STALLED;
     }
     waited_us = steady_time(transfer->all, now_us) - transfer->waiting_us;
