@@ -13,6 +13,8 @@ from .local_training import Client
 from .network import Floats
 from .processes import run_clients
 
+FAR_STEPS = 20  # of a run with a delay, whose accuracy is not used
+
 
 class Measurement(NamedTuple):
     accuracy: float
@@ -65,7 +67,9 @@ class Comparison:
             with np.errstate(all="ignore"):  # tuning tries rates that diverge
                 return Measurement(max(self.score(average_in_process(group), test)
                                        for group in groups))
-        rounds = clients[0].rounds
+        rounds = FAR_STEPS + 1 if round_trip_ms else clients[0].rounds
+        for client in clients:
+            client.rounds = rounds
         records, total_s, sent = run_clients(self.qres, system, clients, round_trip_ms)
         return Measurement(
             self.score(records[0]["models"], test), sent,

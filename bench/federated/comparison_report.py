@@ -5,8 +5,9 @@ import figures
 import numpy as np
 
 from . import step_cost, with_flower
-from .comparison import Comparison, Measurement, cached
+from .comparison import FAR_STEPS, Comparison, Measurement, cached
 from .local_training import FINAL_MODELS
+from .processes import FAR_OPTIONS
 from .report import section, table
 from .step_cost import Cost, Model
 
@@ -20,9 +21,9 @@ FAR_MS = 50
 RUNS = (("flower", 0), ("swarm", 0), ("rounded", 0), ("flower", FAR_MS),
         ("swarm", FAR_MS))
 MEMBERS = 4  # for the models without a task
-MODELS = (Model(110, 60), Model(680, 20), Model(680, 20, is_frozen=True),
-          Model(2790, 6))
-LARGEST = Model(5095, 4)  # runs without Flower
+MODELS = (Model(110, 30), Model(680, 12), Model(680, 12, is_frozen=True),
+          Model(2790, 4))
+LARGEST = Model(5095, 3)  # runs without Flower
 ROUNDED_WEIGHTS_MAX = 1 << 20
 
 INTRODUCTION = """# Default swarms beside Flower
@@ -152,7 +153,8 @@ turn. The clients of Flower {with_flower.load().__version__} connect to `start_s
 The swarms use early steps, which are the default only on one machine; elsewhere, give
 `--early-steps`. With `--untrusted`, steps follow the clock, and are several times
 longer. For the second table, a relay on the same cores delays every IP packet between
-nodes by {FAR_MS // 2} ms, without loss or a limit on the rate."""
+nodes by {FAR_MS // 2} ms, without loss or a limit on the rate. The tasks then stop
+after {FAR_STEPS} steps, and the swarms have `{" ".join(FAR_OPTIONS)}`."""
     ) + write_table("Loopback", 0, ["flower", "swarm", "rounded"]) + write_table(
         f"Round trip of {FAR_MS} ms", FAR_MS, ["flower", "swarm"])
 
