@@ -187,7 +187,7 @@ recorder_tests(extended left_out group_alerts)
 long_recorder_test(group_alerts training test_group_alerts.py long)
 recorder_test(masked_groups GROUP masks)
 recorder_test(exact_faults GROUP extended)
-qres_test(daemon.exact_faults.million GROUP masks TIMEOUT 3600
+qres_test(daemon.exact_faults.million GROUP masks
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/test_exact_faults.py
           ${PROJECT_BINARY_DIR} million)
 long_recorder_test(masked_groups training test_masked_groups.py long)

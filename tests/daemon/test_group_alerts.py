@@ -285,7 +285,7 @@ def a_restored_member_counts_no_change_twice(directory: Path) -> None:
         scripts.answers.clear()
         scripts.run_until(lambda: lost in scripts.answers, "the outcome")
         assert scripts.answers[lost][0] == 409, scripts.answers[lost]
-        assert "could reveal it" in str(scripts.answers[lost]), scripts.answers[lost]
+        assert "has expired" in str(scripts.answers[lost]), scripts.answers[lost]
         scripts.expect_training()
 
 
