@@ -39,7 +39,8 @@ def group_that_never_counts_fails_the_run(trial: Trial) -> None:
         print(w.round(4)[0], last.contributors,
               *(round(each.metrics["m"], 12) for each in (last, result)))
     """), status=1)
-    assert trial.lines == [f"[{i}] 9.0 (1, 3, 5) 2.0 2.5" for i in range(6)], trial.lines
+    assert trial.lines == [f"[{i}] 9.0 (1, 3, 5) 2.0 2.5"
+                           for i in range(6)], trial.lines
     assert count_by_member(trial, ABSTENTION, 6) == [0, 1, 0, 0, 0, 0]
     assert count_by_member(trial, OMISSION, 6) == [0, 0, 0, 1, 0, 1]
     assert "step 3: 3 of 6 members, 3 abstained" in trial.errors

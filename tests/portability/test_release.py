@@ -238,6 +238,7 @@ CASES = {**{case.__name__: case for case in (
     checkout, sdist, sdist_with_recorder, git_url, editable, free_threaded, linux,
     training, arm64, static, windows, cpu_features)},
     "two_processors": partial(two_processors, variants=[[], ["--bits", "64"]]),
-    "two_processors_masked": partial(two_processors, variants=[["--masked"]]),
+    "two_processors_masked": partial(two_processors,
+                                     variants=[["--masked", "--group", "3"]]),
     **{f"macos-{cpu}": partial(macos, cpu) for cpu in ("arm64", "x86_64")}}
 sys.exit(run_cases(CASES, ()))

@@ -203,7 +203,7 @@ static void end_round(struct pacer *pacer, uint64_t now_us) {
     pacer->round_lost = 0;
 }
 
-/* If jitter passed for a queue, random loss would lower the rate without end. */
+/* If jitter passed for a queue, random loss would keep lowering the rate. */
 static void measure_jitter(struct pacer *pacer, double queue_us) {
     double change_us =
         larger_real(queue_us - pacer->alone_us, pacer->alone_us - queue_us);
