@@ -116,7 +116,8 @@ static void add_value(struct qres_committee *member, const uint8_t *update,
     }
 }
 
-static struct value_lane weigh_value(struct qres_committee *member, const uint8_t *update, size_t slot) {
+static struct value_lane weigh_value(struct qres_committee *member,
+                                     const uint8_t *update, size_t slot) {
     struct committee_payloads *payloads = committee_payloads(member);
     int64_t weight = (int64_t)payloads->masking.weight;
     uint64_t total = payloads->masking.total;
@@ -132,7 +133,8 @@ static struct value_lane weigh_value(struct qres_committee *member, const uint8_
 }
 
 static void pad_value(struct qres_committee *member,
-                      const struct qres_metric *label, struct value_lane *lane) {
+                      const struct qres_metric *label,
+                      struct value_lane *lane) {
     const struct payload_masking *masking =
         &committee_payloads(member)->masking;
     struct qres_blake3 *hash = committee_area(member, AREA_WORK);
@@ -186,8 +188,8 @@ void qres_committee_mask_values(struct qres_committee *member,
 
 /* Returns the lane with a label, or NULL. */
 static const uint8_t *find_lane(const struct qres_committee *member,
-                                 const uint8_t *update,
-                                 const struct qres_metric *wanted) {
+                                const uint8_t *update,
+                                const struct qres_metric *wanted) {
     for (size_t slot = 0; slot < count_slots(member); slot++) {
         struct qres_metric label;
 
@@ -223,7 +225,8 @@ int qres_committee_pads_cancel(const struct qres_committee *member,
     static const struct qres_metric check = {{SLOT_CHECK + 1}, 0};
     struct value_lane sum;
 
-    return sum_lanes(member, mate, &check, &sum) && sum.low == 0 && sum.high == 0;
+    return sum_lanes(member, mate, &check, &sum) && sum.low == 0 &&
+           sum.high == 0;
 }
 
 uint64_t qres_committee_sum_values(struct qres_committee *member,
@@ -239,8 +242,10 @@ uint64_t qres_committee_sum_values(struct qres_committee *member,
 
         if (sum_lanes(member, &mates[counted[i]], label, &lane)) {
             /* The low half counts as signed, which the high one makes up. */
-            qres_wide_add_integer(sum, qres_int64(lane.high + (lane.low >> 63)), 0, examples[i]);
-            qres_wide_add_integer(sum, qres_int64(lane.low), -LANE_FRACTION_BITS, examples[i]);
+            qres_wide_add_integer(sum, qres_int64(lane.high + (lane.low >> 63)),
+                                  0, examples[i]);
+            qres_wide_add_integer(sum, qres_int64(lane.low),
+                                  -LANE_FRACTION_BITS, examples[i]);
             total += examples[i];
         }
     }

@@ -52,8 +52,8 @@ struct payload_store {
     int error;
     struct held_model model;
     struct held_model next[NEXT_MODELS_MAX];
-    struct arrival fetched; /* for a newer result */
-    struct arrival initial; /* the member's own model, if it lacks that */
+    struct arrival fetched;  /* for a newer result */
+    struct arrival initial;  /* the member's own model, if it lacks that */
     struct spool *submitted; /* a difference that is not being served */
     uint8_t submitted_id[PAYLOAD_ID_SIZE];
     size_t change_count; /* entries that have been used */

@@ -215,6 +215,21 @@ static const struct {
                         "start or replace the missing aggregators"},
     [HANDOVER_REPLACED] = {"it has been replaced", "stop this node"}};
 
+/* Returns the remedy. */
+static const char *describe_vote(const struct stall_watch *watch,
+                                 uint32_t quorum, char *text) {
+    add_phrase(text, "waiting for %" PRIu32 " aggregator%s to certify a step",
+               quorum, quorum == 1 ? "" : "s");
+    if (watch->training->faults != 0 &&
+        qres_policy_is_extended(watch->policy)) {
+        add_phrase(text, " with as many changes (abstentions do not count)");
+    }
+    return "if this lasts, run `qres node status` on the others, and "
+           "check that large UDP datagrams arrive; round "
+           "trips above a third of a step, or slow uploads, require a "
+           "swarm with a longer --round";
+}
+
 static void describe_wait(const struct stall_watch *watch,
                           const struct stall_diagnosis *diagnosis, char *text) {
     uint32_t quorum = qres_training_quorum(watch->training, watch->policy);
@@ -276,18 +291,7 @@ static void describe_wait(const struct stall_watch *watch,
         remedy = "check its clock, and that its large UDP datagrams arrive "
                  "within half a step";
     } else {
-        add_phrase(text,
-                   "waiting for %" PRIu32 " aggregator%s to certify a step",
-                   quorum, quorum == 1 ? "" : "s");
-        if (watch->training->faults != 0 &&
-            qres_policy_is_extended(watch->policy)) {
-            add_phrase(text,
-                       " with as many changes (abstentions do not count)");
-        }
-        remedy = "if this lasts, run `qres node status` on the others, and "
-                 "check that large UDP datagrams arrive; round "
-                 "trips above a third of a step, or slow uploads, require a "
-                 "swarm with a longer --round";
+        remedy = describe_vote(watch, quorum, text);
     }
     add_node_state(text, &diagnosis->silent, "unreachable");
     add_phrase(text, "; %s", remedy);
