@@ -479,8 +479,10 @@ static struct attendance count_members(const struct qres_committee *member,
             returning += is_viable && !is_regular(member, peer);
             continue;
         }
-        count.training += is_owing && (activity == ACTIVITY_TRAINING ||
-                                       peer->step.is_uploading);
+        /* A masked upload ends with the step, so waiting longer is useless. */
+        count.training +=
+            is_owing && (activity == ACTIVITY_TRAINING ||
+                         (peer->step.is_uploading && !has_groups));
         count.ready += activity >= ACTIVITY_READY;
         count.overdue += activity >= ACTIVITY_OVERDUE;
         count.impatient += activity >= ACTIVITY_IMPATIENT ||
