@@ -63,7 +63,7 @@ struct committee_masks {
 struct committee_payloads {
     struct committee_payload_port port;
     struct payload_masking masking; /* secret, while it is applied */
-    struct wide_sum sum;
+    struct exact_sum sum;
     uint64_t largest;    /* as in struct payload_submission */
     uint32_t held_peer;  /* the last one for whose download steps wait */
     uint32_t progress;   /* grows while a model arrives */

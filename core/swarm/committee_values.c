@@ -31,7 +31,7 @@ struct value_lane {
 const struct qres_metric qres_committee_error_label = {{SLOT_ERROR + 1}, 0};
 const struct qres_metric qres_committee_loss_label = {{SLOT_LOSS + 1}, 0};
 
-static size_t count_slots(const struct qres_committee *member) {
+static size_t count_value_slots(const struct qres_committee *member) {
     return SLOT_METRICS + qres_policy_metrics(&member->config.policy);
 }
 
@@ -41,7 +41,8 @@ static size_t metric_offset(const struct qres_committee *member, size_t slot) {
 }
 
 static size_t slot_offset(const struct qres_committee *member, size_t slot) {
-    return metric_offset(member, count_slots(member)) + slot * VALUE_SLOT_SIZE;
+    return metric_offset(member, count_value_slots(member)) +
+           slot * VALUE_SLOT_SIZE;
 }
 
 /* Adds or subtracts the lane in `bytes`. A negation is ~x + 1. */
@@ -97,9 +98,9 @@ void qres_committee_omit_values(const struct qres_committee *member,
            qres_policy_metrics(&member->config.policy) * (size_t)METRIC_SIZE);
 }
 
-static void add_value(struct qres_committee *member, const uint8_t *update,
-                      size_t slot, int64_t weight) {
-    struct wide_sum *sum = &committee_payloads(member)->sum;
+static void add_slot_value(struct qres_committee *member, const uint8_t *update,
+                           size_t slot, int64_t weight) {
+    struct exact_sum *sum = &committee_payloads(member)->sum;
 
     if (slot == SLOT_ERROR) {
         qres_wide_add_integer(sum, qres_load16(update), 0, weight);
@@ -124,9 +125,9 @@ static struct value_lane weigh_value(struct qres_committee *member,
     int64_t high;
     int64_t low;
 
-    add_value(member, update, slot, weight);
+    add_slot_value(member, update, slot, weight);
     high = qres_wide_take_integer(&payloads->sum, total, 0);
-    add_value(member, update, slot, weight);
+    add_slot_value(member, update, slot, weight);
     qres_wide_add_integer(&payloads->sum, high, 0, -(int64_t)total);
     low = qres_wide_take_integer(&payloads->sum, total, -LANE_FRACTION_BITS);
     return (struct value_lane){(uint64_t)low, (uint64_t)high - (low < 0)};
@@ -170,7 +171,7 @@ static void erase_value(const struct qres_committee *member, uint8_t *update,
 
 void qres_committee_mask_values(struct qres_committee *member,
                                 uint8_t *update) {
-    for (size_t slot = 0; slot < count_slots(member); slot++) {
+    for (size_t slot = 0; slot < count_value_slots(member); slot++) {
         struct qres_metric label;
 
         if (read_label(member, update, slot, &label)) {
@@ -190,7 +191,7 @@ void qres_committee_mask_values(struct qres_committee *member,
 static const uint8_t *find_lane(const struct qres_committee *member,
                                 const uint8_t *update,
                                 const struct qres_metric *wanted) {
-    for (size_t slot = 0; slot < count_slots(member); slot++) {
+    for (size_t slot = 0; slot < count_value_slots(member); slot++) {
         struct qres_metric label;
 
         if (read_label(member, update, slot, &label) &&
@@ -234,7 +235,7 @@ uint64_t qres_committee_sum_values(struct qres_committee *member,
                                    const uint32_t *examples, size_t count,
                                    const struct qres_metric *label) {
     const struct committee_mate *mates = committee_masks(member)->mates;
-    struct wide_sum *sum = &committee_payloads(member)->sum;
+    struct exact_sum *sum = &committee_payloads(member)->sum;
     uint64_t total = 0;
 
     for (size_t i = 0; i < count; i++) {

@@ -32,7 +32,7 @@ static int least_position(struct float_format format) {
            format.fraction_bits;
 }
 
-static void add_wide(struct wide_sum *sum, struct wide_number term,
+static void add_wide(struct exact_sum *sum, struct wide_number term,
                      int64_t weight) {
     int index = term.position / WIDE_LIMB_BITS;
     int shift = term.position % WIDE_LIMB_BITS;
@@ -52,7 +52,7 @@ static void add_wide(struct wide_sum *sum, struct wide_number term,
     }
 }
 
-void qres_wide_add_float(struct wide_sum *sum, uint64_t bits,
+void qres_wide_add_float(struct exact_sum *sum, uint64_t bits,
                          struct float_format format, int64_t weight) {
     uint64_t hidden = UINT64_C(1) << format.fraction_bits;
     uint64_t high = bits >> format.fraction_bits;
@@ -69,7 +69,7 @@ void qres_wide_add_float(struct wide_sum *sum, uint64_t bits,
     add_wide(sum, term, weight);
 }
 
-void qres_wide_add_integer(struct wide_sum *sum, int64_t value, int exponent,
+void qres_wide_add_integer(struct exact_sum *sum, int64_t value, int exponent,
                            int64_t weight) {
     add_wide(sum,
              (struct wide_number){qres_abs64(value), WIDE_ORIGIN + exponent,
@@ -78,7 +78,7 @@ void qres_wide_add_integer(struct wide_sum *sum, int64_t value, int exponent,
 }
 
 /* Multiplies by 1 or -1 and carries. Returns 1 if the result is negative. */
-static int carry_limbs(struct wide_sum *sum, int64_t sign) {
+static int carry_limbs(struct exact_sum *sum, int64_t sign) {
     int64_t carry = 0;
 
     for (int i = sum->first; i < sum->end; i++) {
@@ -90,7 +90,7 @@ static int carry_limbs(struct wide_sum *sum, int64_t sign) {
 }
 
 /* Drops leading zeros, and returns the position after the highest set bit. */
-static int trim_limbs(struct wide_sum *sum) {
+static int trim_limbs(struct exact_sum *sum) {
     while (sum->end > sum->first && sum->limbs[sum->end - 1] == 0) {
         sum->end--;
     }
@@ -101,7 +101,7 @@ static int trim_limbs(struct wide_sum *sum) {
 }
 
 /* Divides down to a position, and returns 1 if anything remains below it. */
-static int divide_limbs(struct wide_sum *sum, uint64_t divisor, int position) {
+static int divide_limbs(struct exact_sum *sum, uint64_t divisor, int position) {
     int last = position / WIDE_LIMB_BITS;
     uint64_t rest = 0;
 
@@ -119,7 +119,7 @@ static int divide_limbs(struct wide_sum *sum, uint64_t divisor, int position) {
 }
 
 /* Returns the bits from a position up, rounded, and empties the sum. */
-static uint64_t extract_limbs(struct wide_sum *sum, int position,
+static uint64_t extract_limbs(struct exact_sum *sum, int position,
                               int is_inexact) {
     uint64_t size = 0;
     int has_half = 0;
@@ -150,7 +150,7 @@ static int last_position(int length, int precision, int least) {
 }
 
 /* Rounds the quotient to `precision` bits, none of them below `least`. */
-static struct wide_number take_wide(struct wide_sum *sum, uint64_t divisor,
+static struct wide_number take_wide(struct exact_sum *sum, uint64_t divisor,
                                     int precision, int least) {
     struct wide_number result = {.is_negative = carry_limbs(sum, 1)};
     int shortest;
@@ -169,7 +169,7 @@ static struct wide_number take_wide(struct wide_sum *sum, uint64_t divisor,
     return result;
 }
 
-uint64_t qres_wide_take_float(struct wide_sum *sum, uint64_t divisor,
+uint64_t qres_wide_take_float(struct exact_sum *sum, uint64_t divisor,
                               struct float_format format) {
     int least = least_position(format);
     struct wide_number number =
@@ -185,7 +185,7 @@ uint64_t qres_wide_take_float(struct wide_sum *sum, uint64_t divisor,
     return (bits < largest ? bits : largest) | (number.is_negative ? sign : 0);
 }
 
-int64_t qres_wide_take_integer(struct wide_sum *sum, uint64_t divisor,
+int64_t qres_wide_take_integer(struct exact_sum *sum, uint64_t divisor,
                                int exponent) {
     struct wide_number number =
         take_wide(sum, divisor, 64, WIDE_ORIGIN + exponent);

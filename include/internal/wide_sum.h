@@ -23,25 +23,25 @@ struct float_format {
 enum { WIDE_LIMB_COUNT = 108 };
 
 /* A fixed-point number that spans all of binary64. Zeros are an empty sum. */
-struct wide_sum {
+struct exact_sum {
     int64_t limbs[WIDE_LIMB_COUNT];
     int first; /* the limbs in use */
     int end;
 };
 
-void qres_wide_add_float(struct wide_sum *sum, uint64_t bits,
+void qres_wide_add_float(struct exact_sum *sum, uint64_t bits,
                          struct float_format format, int64_t weight);
 /* Adds weight * value * 2^exponent. The exponent is from -1000 to 900. */
-void qres_wide_add_integer(struct wide_sum *sum, int64_t value, int exponent,
+void qres_wide_add_integer(struct exact_sum *sum, int64_t value, int exponent,
                            int64_t weight);
 
 /*
  * These return sum / divisor, rounded to nearest even and limited to the range
  * of the result. They empty the sum. The integer counts units of 2^exponent.
  */
-uint64_t qres_wide_take_float(struct wide_sum *sum, uint64_t divisor,
+uint64_t qres_wide_take_float(struct exact_sum *sum, uint64_t divisor,
                               struct float_format format);
-int64_t qres_wide_take_integer(struct wide_sum *sum, uint64_t divisor,
+int64_t qres_wide_take_integer(struct exact_sum *sum, uint64_t divisor,
                                int exponent);
 
 #endif

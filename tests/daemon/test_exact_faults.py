@@ -32,7 +32,7 @@ SPOOLED = 270000  # weights, whose changes do not stay in memory
 
 
 def find_mean(trained: list[Array], sizes: list[int]) -> Array:
-    """Exact for results of drift(): their sum is, and no quotient is near a tie."""
+    """Exact for drift(): its sums are, and no quotient is near a tie."""
     values = np.array(trained, np.float64)
     assert (values % 2**-30 == 0).all() and abs(values).max() < 8 and sum(sizes) < 256
     return (np.array(sizes, np.float64) @ values / sum(sizes)).astype(np.float32)

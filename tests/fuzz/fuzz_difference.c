@@ -14,7 +14,8 @@ static struct difference_base base;
 
 static void check_round_trip(const uint8_t *model) {
     static uint8_t again[MODEL_MAX];
-    struct spool *spool = spool_open("", difference_bound(&base.layout));
+    struct payload_spool *spool =
+        spool_open("", difference_bound(&base.layout));
 
     FUZZ_REQUIRE(spool != NULL);
     FUZZ_REQUIRE(difference_encode(&base, model, spool) == QRES_OK);
@@ -29,7 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     static uint8_t parent[MODEL_MAX];
     static uint8_t model[MODEL_MAX];
     struct saved_payloads saved;
-    struct spool *spool;
+    struct payload_spool *spool;
     int result;
 
     if (saved_payloads_split(&saved, (struct qres_cell){data, size})) {
@@ -37,7 +38,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
                          saved.candidate.size + 12 ==
                      size);
     }
-    if (size < VALUE_TYPE_COUNT || size > SPOOL_MEMORY_MAX) {
+    if (size < VALUE_TYPE_COUNT || size > SPOOL_RESIDENT_MAX) {
         return 0;
     }
     for (size_t i = 0; i < sizeof parent; i++) {

@@ -58,7 +58,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct dice dice = {data, size};
     uint64_t now_us = UINT64_C(1) << 50;
     struct transfers *all = transfers_open(&port, DATAGRAM);
-    struct spool *spools[2];
+    struct payload_spool *spools[2];
     struct payload_download *downloads[2];
     unsigned finals = 0;
 

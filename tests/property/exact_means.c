@@ -28,17 +28,18 @@ static void require(bool condition, int status) {
     }
 }
 
-static struct spool *encode(const uint8_t *model) {
-    struct spool *spool = spool_open(directory, difference_bound(&base.layout));
+static struct payload_spool *encode(const uint8_t *model) {
+    struct payload_spool *spool =
+        spool_open(directory, difference_bound(&base.layout));
 
     require(spool != NULL, 1);
     require(difference_encode(&base, model, spool) == QRES_OK, 4);
     return spool;
 }
 
-static struct spool *mask(struct spool *difference, size_t member,
-                          size_t weights) {
-    struct spool *lanes = spool_open(directory, 8 * weights);
+static struct payload_spool *mask(struct payload_spool *difference,
+                                  size_t member, size_t weights) {
+    struct payload_spool *lanes = spool_open(directory, 8 * weights);
     struct payload_masking masking = {.dither = {(uint8_t)member},
                                       .weight = terms[member].examples,
                                       .size = 3,
@@ -57,7 +58,7 @@ static struct spool *mask(struct spool *difference, size_t member,
 
 int main(int argc, char **argv) {
     static struct aggregation step = {.base = &base, .terms = terms};
-    static struct spool *result;
+    static struct payload_spool *result;
     size_t total = fread(input, 1, sizeof input, stdin);
     uint32_t weights = argc > 4 ? (uint32_t)strtoul(argv[3], NULL, 10) : 0;
     size_t size;
@@ -76,7 +77,7 @@ int main(int argc, char **argv) {
             i + 1, (uint32_t)strtoul(argv[4 + i], NULL, 10), i / 3};
     }
     for (size_t i = 0; i < step.count; i++) {
-        struct spool *difference = encode(input + (i + 1) * size);
+        struct payload_spool *difference = encode(input + (i + 1) * size);
 
         step.payloads[i] =
             argv[1][0] == 'm' ? mask(difference, i, weights) : difference;

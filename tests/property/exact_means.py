@@ -139,7 +139,8 @@ def an_outlier_has_no_weight():
     result = run("clipped", [model(0, 0), *honest, model(400, 2**62), model(-9, 0)],
                  [1] * 6)
     assert result == model(2, 30), (result[1], result[2][0])
-    result = run("clipped", [model(0, 0), model(1, 1), model(2, 2), model(4, 9)], [1] * 3)
+    result = run("clipped", [model(0, 0), model(1, 1), model(2, 2), model(4, 9)],
+                 [1] * 3)
     # 4 is clipped to the radius: the centre stays at the median of 2.
     assert result == model(2, 2), (result[1], result[2][0])
 

@@ -55,7 +55,7 @@ struct node {
 
 struct fetch {
     struct payload_download *transfer;
-    struct spool *spool;
+    struct payload_spool *spool;
 };
 
 static struct network {
@@ -283,7 +283,7 @@ static enum transfer_state state_of(const struct payload_download *transfer) {
     return transfer_get_state(transfer, node_time());
 }
 
-static void assert_content(const struct spool *spool) {
+static void assert_content(const struct payload_spool *spool) {
     static uint8_t expected[1 << 16];
     static uint8_t actual[1 << 16];
 

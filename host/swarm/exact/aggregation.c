@@ -18,7 +18,7 @@
 
 enum {
     ROWS_MAX = QRES_TRAINING_MEMBERS_MAX + 1, /* with the centre */
-    BLOCKS_MAX =
+    MODEL_BLOCKS_MAX =
         QRES_TRAINING_WEIGHTS_MAX / MODEL_BLOCK_COUNT + VALUE_TYPE_COUNT
 };
 
@@ -26,7 +26,7 @@ enum {
 struct member_block {
     struct difference_reader reader;
     uint8_t buffer[MODEL_BLOCK_SIZE];
-    uint8_t distances[8 * BLOCKS_MAX];
+    uint8_t distances[8 * MODEL_BLOCKS_MAX];
 };
 
 struct mean_pass {
@@ -111,7 +111,7 @@ static void widen_block(const struct model_block *block, const uint8_t *values,
     }
 }
 
-static void measure_block(struct mean_pass *pass, const uint8_t *centre) {
+static void measure_distances(struct mean_pass *pass, const uint8_t *centre) {
     const struct model_block *block = &pass->block;
 
     if (block->type == VALUE_I64) {
@@ -164,7 +164,7 @@ static void start_centre(struct mean_pass *pass, uint8_t *centre) {
     }
     value_rows_mean(&(struct value_rows){middle, ones, 2}, &pass->block,
                     centre);
-    measure_block(pass, centre);
+    measure_distances(pass, centre);
 }
 
 static void move_centre(struct mean_pass *pass, uint8_t *centre) {
@@ -186,7 +186,7 @@ static void move_centre(struct mean_pass *pass, uint8_t *centre) {
 
 static void move_and_measure(struct mean_pass *pass, uint8_t *centre) {
     move_centre(pass, centre);
-    measure_block(pass, centre);
+    measure_distances(pass, centre);
 }
 
 /* What the members lose by clipping is the weight of the centre. */

@@ -15,7 +15,7 @@
 struct aggregation {
     struct difference_base *base;
     const struct payload_term *terms;
-    const struct spool *payloads[QRES_TRAINING_MEMBERS_MAX];
+    const struct payload_spool *payloads[QRES_TRAINING_MEMBERS_MAX];
     size_t count;
 };
 
@@ -26,8 +26,9 @@ int aggregate_masked(const struct aggregation *step, int lane_bits,
                      uint8_t *model);
 
 /* Writes the masked lanes of a difference, 8 bytes per value, to a spool. */
-int lanes_mask(struct difference_base *base, const struct spool *difference,
+int lanes_mask(struct difference_base *base,
+               const struct payload_spool *difference,
                const struct payload_masking *masking, int lane_bits,
-               struct spool *out);
+               struct payload_spool *out);
 
 #endif

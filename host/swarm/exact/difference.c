@@ -86,7 +86,7 @@ static int encode_block(struct difference_base *base,
 }
 
 int difference_encode(struct difference_base *base, const uint8_t *model,
-                      struct spool *out) {
+                      struct payload_spool *out) {
     for (struct model_block block = {0};
          model_layout_next(&base->layout, &block);) {
         const uint8_t *values = model + block.offset;
@@ -107,8 +107,8 @@ int difference_encode(struct difference_base *base, const uint8_t *model,
 /* ---- decoding ------------------------------------------------------------ */
 
 /* Replaces cells by values, and returns false if one is not finite. */
-static inline bool add_keys(enum value_type type, const uint8_t *base,
-                            size_t count, uint8_t *restrict values) {
+static inline bool add_base_keys(enum value_type type, const uint8_t *base,
+                                 size_t count, uint8_t *restrict values) {
     uint64_t infinite = 0;
 
     for (size_t i = 0; i < count; i++) {
@@ -132,10 +132,10 @@ static int read_spooled(struct difference_reader *reader, uint8_t *out,
                                                                    : QRES_E_IO;
 }
 
-static int read_cells(struct difference_base *base,
-                      struct difference_reader *reader,
-                      const struct model_block *block, size_t size,
-                      uint8_t *out) {
+static int read_block_cells(struct difference_base *base,
+                            struct difference_reader *reader,
+                            const struct model_block *block, size_t size,
+                            uint8_t *out) {
     const struct qres_quick page = describe_page(base, block);
     struct qres_reader in;
 
@@ -165,16 +165,16 @@ int difference_read(struct difference_base *base,
         return QRES_OK;
     }
     RETURN_IF_ERROR(
-        read_cells(base, reader, block, qres_load32(prefix), buffer));
+        read_block_cells(base, reader, block, qres_load32(prefix), buffer));
     is_finite = block->type == VALUE_F32 /* a constant type is faster */
-                    ? add_keys(VALUE_F32, before, block->count, buffer)
-                    : add_keys(block->type, before, block->count, buffer);
+                    ? add_base_keys(VALUE_F32, before, block->count, buffer)
+                    : add_base_keys(block->type, before, block->count, buffer);
     *values = buffer;
     return is_finite ? QRES_OK : QRES_E_DATA;
 }
 
-int difference_decode(struct difference_base *base, const struct spool *spool,
-                      uint8_t *out) {
+int difference_decode(struct difference_base *base,
+                      const struct payload_spool *spool, uint8_t *out) {
     struct difference_reader reader = {spool, 0};
 
     if (out != NULL) {

@@ -28,10 +28,10 @@ size_t difference_bound(const struct model_layout *layout);
 
 /* Writes a model's difference to an empty spool of difference_bound() bytes. */
 int difference_encode(struct difference_base *base, const uint8_t *model,
-                      struct spool *out);
+                      struct payload_spool *out);
 
 struct difference_reader {
-    const struct spool *spool;
+    const struct payload_spool *spool;
     size_t at;
 };
 
@@ -45,7 +45,7 @@ int difference_read(struct difference_base *base,
                     const uint8_t **values);
 
 /* Decodes a whole model to `out`, or only validates it if that is NULL. */
-int difference_decode(struct difference_base *base, const struct spool *spool,
-                      uint8_t *out);
+int difference_decode(struct difference_base *base,
+                      const struct payload_spool *spool, uint8_t *out);
 
 #endif

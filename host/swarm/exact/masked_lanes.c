@@ -24,7 +24,7 @@ struct masking_job {
     const struct payload_masking *masking;
     int lane_bits;
     size_t position; /* bytes of lanes so far */
-    struct wide_sum sum;
+    struct exact_sum sum;
     uint8_t lanes[MODEL_BLOCK_SIZE];
     uint8_t stream[STREAM_BLOCK_SIZE + MODEL_BLOCK_SIZE];
 };
@@ -45,7 +45,7 @@ static const uint8_t *draw_stream(struct masking_job *job, const uint8_t *key,
 /* Spreads a value evenly over the numbers that round to it. */
 static void add_dither(struct masking_job *job, enum value_type type,
                        uint64_t value, uint16_t random) {
-    const struct float_format format = value_format(type);
+    const struct float_format format = value_float_format(type);
     const uint64_t size = value & ~value_sign(type);
     /* The gap below a power of two is the smaller one. */
     const int biased =
@@ -93,7 +93,8 @@ static void pad_block(struct masking_job *job, unsigned mate, size_t count) {
 }
 
 static int mask_blocks(struct masking_job *job, struct difference_base *base,
-                       const struct spool *difference, struct spool *out) {
+                       const struct payload_spool *difference,
+                       struct payload_spool *out) {
     struct difference_reader reader = {difference, 0};
 
     for (struct model_block block = {0};
@@ -116,9 +117,10 @@ static int mask_blocks(struct masking_job *job, struct difference_base *base,
     return QRES_OK;
 }
 
-int lanes_mask(struct difference_base *base, const struct spool *difference,
+int lanes_mask(struct difference_base *base,
+               const struct payload_spool *difference,
                const struct payload_masking *masking, int lane_bits,
-               struct spool *out) {
+               struct payload_spool *out) {
     struct masking_job *job = calloc(1, sizeof *job);
     int result;
 
@@ -147,11 +149,11 @@ struct summing_job {
     uint64_t examples;
     size_t group_count;
     size_t groups_of[QRES_TRAINING_MEMBERS_MAX]; /* by contributor */
-    struct wide_sum sum;
+    struct exact_sum sum;
     struct group_sum groups[];
 };
 
-static void find_groups(struct summing_job *job) {
+static void index_groups(struct summing_job *job) {
     for (size_t i = 0; i < job->step->count; i++) {
         const struct payload_term *term = &job->step->terms[i];
         size_t at = 0;
@@ -234,7 +236,7 @@ int aggregate_masked(const struct aggregation *step, int lane_bits,
     }
     job->step = step;
     job->lane_bits = lane_bits;
-    find_groups(job);
+    index_groups(job);
     result = sum_blocks(job, model);
     free(job);
     return result;

@@ -44,20 +44,20 @@ double value_subtract(enum value_type type, uint64_t value, uint64_t base) {
                                                  : -(double)(base - value);
 }
 
-void value_add(struct wide_sum *sum, enum value_type type, uint64_t bits,
+void value_add(struct exact_sum *sum, enum value_type type, uint64_t bits,
                int64_t weight) {
     if (type == VALUE_I64) {
         qres_wide_add_integer(sum, qres_int64(bits), 0, weight);
     } else {
-        qres_wide_add_float(sum, bits, value_format(type), weight);
+        qres_wide_add_float(sum, bits, value_float_format(type), weight);
     }
 }
 
-uint64_t value_take(struct wide_sum *sum, enum value_type type,
+uint64_t value_take(struct exact_sum *sum, enum value_type type,
                     uint64_t divisor) {
     return type == VALUE_I64
                ? (uint64_t)qres_wide_take_integer(sum, divisor, 0)
-               : qres_wide_take_float(sum, divisor, value_format(type));
+               : qres_wide_take_float(sum, divisor, value_float_format(type));
 }
 
 /* ---- the mean ------------------------------------------------------------ */
@@ -66,14 +66,14 @@ struct mean_job {
     struct value_rows all;
     uint64_t total;
     int slack; /* by which a significand can be shifted in a sum of 63 bits */
-    struct wide_sum sum;
+    struct exact_sum sum;
 };
 
 /* Rounds sum / total, whose unit is the last bit at a biased exponent. */
 static inline bool pack_narrow_mean(enum value_type type, int64_t sum,
                                     uint64_t total, int exponent,
                                     uint64_t *out) {
-    const int fraction_bits = value_format(type).fraction_bits;
+    const int fraction_bits = value_float_format(type).fraction_bits;
     const unsigned zeros = qres_clz64(qres_abs64(sum));
     const uint64_t dividend = qres_abs64(sum) << zeros;
     const uint64_t quotient = dividend / total;
@@ -96,7 +96,7 @@ static inline bool pack_narrow_mean(enum value_type type, int64_t sum,
 static inline bool find_narrow_mean(const struct mean_job *job,
                                     enum value_type type, size_t index,
                                     uint64_t *out) {
-    const int fraction_bits = value_format(type).fraction_bits;
+    const int fraction_bits = value_float_format(type).fraction_bits;
     const uint64_t hidden = UINT64_C(1) << fraction_bits;
     const uint64_t sign = value_sign(type);
     const uint64_t first = value_load(type, job->all.rows[0], index);
@@ -162,7 +162,7 @@ void value_rows_mean(const struct value_rows *rows,
         is_one_row &= rows->rows[i] == rows->rows[0];
     }
     job.slack = 62 - (int)qres_bit_length64(job.total) -
-                value_format(block->type).fraction_bits;
+                value_float_format(block->type).fraction_bits;
     if (is_one_row) {
         memmove(out, rows->rows[0], block->size);
     } else if (block->type == VALUE_F32) { /* a constant type is faster */

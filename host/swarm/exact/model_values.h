@@ -13,7 +13,7 @@
 #include "qres/bits.h"
 
 /* Requires a floating-point type. */
-static inline struct float_format value_format(enum value_type type) {
+static inline struct float_format value_float_format(enum value_type type) {
     return type == VALUE_F64   ? FLOAT_BINARY64
            : type == VALUE_F32 ? FLOAT_BINARY32
            : type == VALUE_F16 ? (struct float_format){5, 10}
@@ -56,7 +56,7 @@ static inline uint64_t value_key(enum value_type type, uint64_t bits) {
 
 /* Returns 0 for a finite value. A full exponent carries into the sign. */
 static inline uint64_t value_overflow(enum value_type type, uint64_t bits) {
-    uint64_t hidden = UINT64_C(1) << value_format(type).fraction_bits;
+    uint64_t hidden = UINT64_C(1) << value_float_format(type).fraction_bits;
     uint64_t sign = type == VALUE_I64 ? 0 : value_sign(type);
 
     return ((bits & (sign - hidden)) + hidden) & sign;
@@ -68,9 +68,9 @@ double value_to_double(enum value_type type, uint64_t bits);
 double value_subtract(enum value_type type, uint64_t value, uint64_t base);
 
 /* Add to a wide sum, and take its quotient as a value. */
-void value_add(struct wide_sum *sum, enum value_type type, uint64_t bits,
+void value_add(struct exact_sum *sum, enum value_type type, uint64_t bits,
                int64_t weight);
-uint64_t value_take(struct wide_sum *sum, enum value_type type,
+uint64_t value_take(struct exact_sum *sum, enum value_type type,
                     uint64_t divisor);
 
 /* Blocks of the same type and length, with their weights. */

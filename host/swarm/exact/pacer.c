@@ -26,9 +26,9 @@ enum {
     LOSS_MEMORY = 512 /* pieces */
 };
 
-#define RATE_MIN   4e-6
-#define LOSS_HEAVY 0.4  /* more than random loss plausibly explains */
-#define LOSS_MAX   0.25 /* a drain never makes up for more than it yields */
+#define RATE_MIN       4e-6
+#define LOSS_HEAVY     0.4  /* more than random loss plausibly explains */
+#define PACER_LOSS_MAX 0.25 /* a drain never makes up for more than it yields */
 
 static double clamp_real(double value, double low, double high) {
     return value > high ? high : value < low ? low : value;
@@ -49,7 +49,7 @@ static double request_rate(const struct pacer *pacer) {
     if (pacer->is_congested) {
         return delivery_rate(pacer);
     }
-    return delivery_rate(pacer) / (1 - clamp_real(loss, 0, LOSS_MAX));
+    return delivery_rate(pacer) / (1 - clamp_real(loss, 0, PACER_LOSS_MAX));
 }
 
 static double phase_gain(unsigned phase) {
@@ -273,7 +273,7 @@ void pacer_fit_burst(struct pacer *pacer, const struct pacer_stamp *stamp,
     if (arrived != 0 && lost > BATCH_MIN && 3 * lost > count) {
         pacer->burst = (unsigned)clamp_real(arrived, BATCH_MIN, pacer->burst);
     } else if (arrived == 0 && count != 0 && stamp->is_alone) {
-        pacer->burst = (unsigned)larger_real(pacer->burst / 2, BATCH_MIN);
+        pacer->burst = (unsigned)larger_real(pacer->burst / 2.0, BATCH_MIN);
     } else if (8 * lost <= count && count >= pacer->burst &&
                pacer->burst < pacer->burst_max) {
         pacer->burst++;

@@ -11,7 +11,8 @@
 
 #include "fault.h"
 
-static bool is_arrival_of(const struct arrival *arrival, const uint8_t *id) {
+static bool is_arrival_of(const struct payload_arrival *arrival,
+                          const uint8_t *id) {
     return memcmp(arrival->key.id, id, PAYLOAD_ID_SIZE) == 0;
 }
 
@@ -31,7 +32,7 @@ static size_t bound_payload(const struct payload_store *store,
 
 /* A fault of this member is no reason to distrust the source. */
 static enum payload_state fail_arrival(struct payload_store *store,
-                                       struct arrival *arrival) {
+                                       struct payload_arrival *arrival) {
     const struct payload_key key = arrival->key;
 
     store->error = errno;
@@ -41,7 +42,8 @@ static enum payload_state fail_arrival(struct payload_store *store,
     return PAYLOAD_STALLED;
 }
 
-static void start_arrival(struct payload_store *store, struct arrival *arrival,
+static void start_arrival(struct payload_store *store,
+                          struct payload_arrival *arrival,
                           enum payload_kind kind, const uint8_t *id) {
     size_t size_max = bound_payload(store, kind);
 
@@ -60,7 +62,7 @@ static void start_arrival(struct payload_store *store, struct arrival *arrival,
 
 /* PAYLOAD_READY means that the download has just ended, and is unchecked. */
 static enum payload_state continue_arrival(struct payload_store *store,
-                                           struct arrival *arrival,
+                                           struct payload_arrival *arrival,
                                            const struct qres_address *from) {
     enum transfer_state state;
 
@@ -79,15 +81,16 @@ static enum payload_state continue_arrival(struct payload_store *store,
     return state == TRANSFER_COMPLETE ? PAYLOAD_READY : PAYLOAD_INVALID;
 }
 
-static bool has_other_source(const struct arrival *arrival,
+static bool has_other_source(const struct payload_arrival *arrival,
                              const struct qres_address *from) {
     return memcmp(&arrival->from, from, sizeof *from) != 0;
 }
 
 /* ---- models -------------------------------------------------------------- */
 
-static int unpack_model(struct payload_store *store, struct arrival *arrival,
-                        struct held_model *model) {
+static int unpack_fetched(struct payload_store *store,
+                          struct payload_arrival *arrival,
+                          struct held_model *model) {
     bool is_difference = arrival->key.kind == PAYLOAD_DIFFERENCE;
 
     model->size =
@@ -114,9 +117,9 @@ static int unpack_model(struct payload_store *store, struct arrival *arrival,
 }
 
 static enum payload_state take_fetched_model(struct payload_store *store,
-                                             struct arrival *arrival) {
+                                             struct payload_arrival *arrival) {
     struct held_model model = {0};
-    int result = unpack_model(store, arrival, &model);
+    int result = unpack_fetched(store, arrival, &model);
     enum payload_state state = result == QRES_OK ? PAYLOAD_READY
                                : result == QRES_E_DATA
                                    ? PAYLOAD_INVALID
@@ -133,7 +136,7 @@ static enum payload_state take_fetched_model(struct payload_store *store,
 
 /* Two sources may encode a difference differently, so it starts again. */
 static enum payload_state poll_model(struct payload_store *store,
-                                     struct arrival *arrival,
+                                     struct payload_arrival *arrival,
                                      enum payload_kind kind, const uint8_t *id,
                                      const struct qres_address *from) {
     enum payload_state state;
@@ -178,7 +181,7 @@ enum payload_state payload_fetch_model(void *context, const uint8_t *id,
 /* ---- changes ------------------------------------------------------------- */
 
 static enum payload_state check_change(struct payload_store *store,
-                                       struct arrival *payload) {
+                                       struct payload_arrival *payload) {
     uint8_t id[PAYLOAD_ID_SIZE];
     int result = QRES_OK;
 
@@ -202,7 +205,7 @@ static enum payload_state check_change(struct payload_store *store,
 /* All authors have the initial model. One serves it, until it stalls. */
 static enum payload_state fetch_initial(struct payload_store *store,
                                         const struct qres_address *from) {
-    struct arrival *initial = &store->initial;
+    struct payload_arrival *initial = &store->initial;
     struct qres_address source = *from;
     enum payload_state state;
 
@@ -223,7 +226,7 @@ enum payload_state payload_fetch_change(void *context, uint32_t author,
     struct authored_change *change = payload_store_find_author(store, author);
     enum payload_state state =
         store->model.bytes != NULL ? PAYLOAD_READY : fetch_initial(store, from);
-    struct arrival *payload;
+    struct payload_arrival *payload;
 
     if (change == NULL || state != PAYLOAD_READY) {
         return state == PAYLOAD_ARRIVING ? state : PAYLOAD_STALLED;

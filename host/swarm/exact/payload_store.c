@@ -22,14 +22,14 @@ void held_model_free(struct held_model *model) {
     *model = (struct held_model){0};
 }
 
-void arrival_clear(struct arrival *arrival) {
+void arrival_clear(struct payload_arrival *arrival) {
     transfer_close(arrival->download);
     spool_close(arrival->spool);
-    *arrival = (struct arrival){0};
+    *arrival = (struct payload_arrival){0};
 }
 
 bool payload_store_identify(struct payload_store *store,
-                            const struct spool *spool,
+                            const struct payload_spool *spool,
                             uint8_t id[PAYLOAD_ID_SIZE]) {
     crypto_generichash_state hash;
 
@@ -54,7 +54,7 @@ struct authored_change *payload_store_find_author(struct payload_store *store,
             return &store->changes[i];
         }
     }
-    if (store->change_count == CHANGES_MAX) {
+    if (store->change_count == AUTHORS_HELD_MAX) {
         return NULL;
     }
     store->changes[store->change_count].author = author;
@@ -218,8 +218,8 @@ static const struct held_model *find_served_model(struct payload_store *store,
                                            : payload_store_find_next(store, id);
 }
 
-static const struct spool *find_served_spool(struct payload_store *store,
-                                             const struct payload_key *key) {
+static const struct payload_spool *
+find_served_spool(struct payload_store *store, const struct payload_key *key) {
     const struct held_model *model = find_served_model(store, key->id);
 
     if (key->kind == PAYLOAD_DIFFERENCE && model != NULL) {
@@ -227,7 +227,7 @@ static const struct spool *find_served_spool(struct payload_store *store,
     }
     for (size_t i = 0; key->kind == PAYLOAD_CHANGE && i < store->change_count;
          i++) {
-        const struct arrival *payload = &store->changes[i].payload;
+        const struct payload_arrival *payload = &store->changes[i].payload;
 
         if (payload->verdict == PAYLOAD_READY &&
             is_same_id(payload->key.id, key->id)) {
@@ -239,7 +239,7 @@ static const struct spool *find_served_spool(struct payload_store *store,
 
 static size_t on_measure(void *context, const struct payload_key *key) {
     const struct held_model *model = find_served_model(context, key->id);
-    const struct spool *spool = find_served_spool(context, key);
+    const struct payload_spool *spool = find_served_spool(context, key);
 
     if (key->kind == PAYLOAD_MODEL && model != NULL) {
         return model->size;
@@ -282,7 +282,7 @@ void payload_store_begin(struct payload_store *store, uint64_t now_us) {
 
 /* A failure is forgotten with the step, so that the next turn tries again. */
 static void pause_unless_polled(struct payload_store *store,
-                                struct arrival *arrival) {
+                                struct payload_arrival *arrival) {
     if (arrival->is_polled) {
         arrival->is_polled = false;
     } else if (arrival->download != NULL) {

@@ -20,20 +20,20 @@ enum payload_kind {
 enum {
     /* A candidate, and the fetched or computed models of one event. */
     NEXT_MODELS_MAX = 4,
-    CHANGES_MAX = 2 * QRES_TRAINING_MEMBERS_MAX
+    AUTHORS_HELD_MAX = 2 * QRES_TRAINING_MEMBERS_MAX
 };
 
 struct held_model {
     uint8_t id[PAYLOAD_ID_SIZE];
     uint8_t *bytes; /* NULL: there is none */
     size_t size;
-    struct spool *difference; /* or NULL */
+    struct payload_spool *difference; /* or NULL */
 };
 
 /* A payload that is arriving or has arrived. Zeros are none. */
-struct arrival {
+struct payload_arrival {
     struct payload_key key;
-    struct spool *spool;
+    struct payload_spool *spool;
     struct payload_download *download; /* NULL once it has been examined */
     struct qres_address from;
     enum payload_state verdict; /* without a download */
@@ -42,7 +42,7 @@ struct arrival {
 
 struct authored_change {
     uint32_t author; /* 0: the entry is free */
-    struct arrival payload;
+    struct payload_arrival payload;
 };
 
 struct payload_store {
@@ -52,18 +52,19 @@ struct payload_store {
     int error;
     struct held_model model;
     struct held_model next[NEXT_MODELS_MAX];
-    struct arrival fetched;  /* for a newer result */
-    struct arrival initial;  /* the member's own model, if it lacks that */
-    struct spool *submitted; /* a difference that is not being served */
+    struct payload_arrival fetched; /* for a newer result */
+    struct payload_arrival
+        initial; /* the member's own model, if it lacks that */
+    struct payload_spool *submitted; /* a difference that is not being served */
     uint8_t submitted_id[PAYLOAD_ID_SIZE];
     size_t change_count; /* entries that have been used */
-    struct authored_change changes[CHANGES_MAX];
+    struct authored_change changes[AUTHORS_HELD_MAX];
     struct difference_base base; /* refers to `model` */
 };
 
 /* Computes the id of a spooled payload. Returns false, with errno set. */
 bool payload_store_identify(struct payload_store *store,
-                            const struct spool *spool,
+                            const struct payload_spool *spool,
                             uint8_t id[PAYLOAD_ID_SIZE]);
 /* Returns an author's entry, which may be a new one, or NULL. */
 struct authored_change *payload_store_find_author(struct payload_store *store,
@@ -74,7 +75,7 @@ struct held_model *payload_store_find_next(struct payload_store *store,
 /* Takes over a model as the member's own if it lacks that, or as a next one. */
 void payload_store_hold(struct payload_store *store, struct held_model model);
 void held_model_free(struct held_model *model);
-void arrival_clear(struct arrival *arrival);
+void arrival_clear(struct payload_arrival *arrival);
 
 /* ---- payload_fetch.c ----------------------------------------------------- */
 

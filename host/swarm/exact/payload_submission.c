@@ -120,8 +120,8 @@ static int check_limits(const struct payload_store *store,
 static int spool_submission(struct payload_store *store, const uint8_t *trained,
                             struct payload_submission *submission,
                             struct fault *fault) {
-    struct spool *spool = spool_open(store->config.directory,
-                                     difference_bound(&store->base.layout));
+    struct payload_spool *spool = spool_open(
+        store->config.directory, difference_bound(&store->base.layout));
     int result = spool == NULL
                      ? QRES_E_IO
                      : difference_encode(&store->base, trained, spool);
@@ -157,7 +157,7 @@ int payload_store_submit_units(struct payload_store *store,
     const struct qres_training *training = &store->config.training;
     const struct qres_cell model = payload_store_model(store);
     uint8_t *trained = malloc(model.size);
-    struct wide_sum sum = {0};
+    struct exact_sum sum = {0};
     int result;
 
     if (trained == NULL) {
@@ -188,7 +188,7 @@ int payload_store_submit_units(struct payload_store *store,
 
 static bool mask_submission(struct payload_store *store,
                             const struct payload_masking *masking,
-                            struct arrival *own) {
+                            struct payload_arrival *own) {
     const struct qres_training *training = &store->config.training;
 
     own->spool =
@@ -210,7 +210,7 @@ int payload_publish(void *context, const struct payload_masking *masking,
     struct payload_store *store = context;
     struct authored_change *change =
         payload_store_find_author(store, store->config.number);
-    struct arrival *own;
+    struct payload_arrival *own;
 
     QRES_ASSERT((masking != NULL) ==
                 qres_training_has_groups(&store->config.training));

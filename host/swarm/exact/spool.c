@@ -17,7 +17,7 @@
 #include "qres/base.h"
 #include "state_file.h"
 
-struct spool {
+struct payload_spool {
     size_t size;
     size_t size_max;
     int file; /* -1: the bytes follow */
@@ -37,9 +37,10 @@ static int open_unlinked(const char *directory) {
     return file;
 }
 
-struct spool *spool_open(const char *directory, size_t size_max) {
-    bool is_file = size_max > SPOOL_MEMORY_MAX;
-    struct spool *spool = malloc(sizeof *spool + (is_file ? 0 : size_max));
+struct payload_spool *spool_open(const char *directory, size_t size_max) {
+    bool is_file = size_max > SPOOL_RESIDENT_MAX;
+    struct payload_spool *spool =
+        malloc(sizeof *spool + (is_file ? 0 : size_max));
 
     if (spool == NULL) {
         return NULL;
@@ -54,18 +55,18 @@ struct spool *spool_open(const char *directory, size_t size_max) {
     return spool;
 }
 
-void spool_close(struct spool *spool) {
+void spool_close(struct payload_spool *spool) {
     if (spool != NULL && spool->file >= 0) {
         (void)platform_close(spool->file);
     }
     free(spool);
 }
 
-size_t spool_size(const struct spool *spool) {
+size_t spool_size(const struct payload_spool *spool) {
     return spool->size;
 }
 
-bool spool_write(struct spool *spool, size_t offset, const void *bytes,
+bool spool_write(struct payload_spool *spool, size_t offset, const void *bytes,
                  size_t size) {
     QRES_ASSERT(offset <= spool->size_max && size <= spool->size_max - offset);
     if (spool->file < 0) {
@@ -79,7 +80,7 @@ bool spool_write(struct spool *spool, size_t offset, const void *bytes,
     return true;
 }
 
-bool spool_read(const struct spool *spool, size_t offset, void *out,
+bool spool_read(const struct payload_spool *spool, size_t offset, void *out,
                 size_t size) {
     QRES_ASSERT(offset <= spool->size && size <= spool->size - offset);
     if (spool->file < 0) {

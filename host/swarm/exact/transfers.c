@@ -23,7 +23,7 @@ enum {
     PROBE_FIRST_US = 200000,
     PROBE_SLACK_US = 10000,
     PROBE_MAX_US = 4000000,
-    STALL_US = 3000000,
+    TRANSFER_STALL_US = 3000000,
     VAIN_MAX = 6,
     LATE_MAX_US = 250000
 };
@@ -58,7 +58,7 @@ struct payload_download {
     struct payload_download *next;
     struct transfer_path *path; /* NULL unless it is running */
     struct payload_key key;
-    struct spool *spool;
+    struct payload_spool *spool;
     enum transfer_state state;
     uint16_t tag;
     uint16_t serial; /* of the next request */
@@ -624,7 +624,8 @@ void transfers_tick(struct transfers *all, uint64_t now_us) {
 
 struct payload_download *transfer_open(struct transfers *all,
                                        const struct payload_key *key,
-                                       size_t size_max, struct spool *into) {
+                                       size_t size_max,
+                                       struct payload_spool *into) {
     size_t size = (size_t)least_u64(size_max, TRANSFER_PAYLOAD_MAX);
     size_t words = size / all->source.piece_size / TRANSFER_WORD_BITS + 2;
     struct payload_download *transfer =
@@ -694,14 +695,14 @@ enum transfer_state transfer_get_state(const struct payload_download *transfer,
     if (transfer->state != TRANSFER_RUNNING) {
         return transfer->state;
     }
-    /* A path that drops large datagrams must not cost STALL_US each time. */
+    /* A path that drops large datagrams must not cost a stall each time. */
     if (transfer->path == NULL || transfer->path->vain >= VAIN_MAX) {
         return TRANSFER_STALLED;
     }
     waited_us = steady_time(transfer->all, now_us) - transfer->waiting_us;
     return transfer->is_waiting &&
                    (double)waited_us >
-                       STALL_US + 4 * transfer->path->pacer.rtt_us
+                       TRANSFER_STALL_US + 4 * transfer->path->pacer.rtt_us
                ? TRANSFER_STALLED
                : TRANSFER_RUNNING;
 }

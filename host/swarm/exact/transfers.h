@@ -71,7 +71,8 @@ void transfers_tick(struct transfers *all, uint64_t now_us);
  */
 struct payload_download *transfer_open(struct transfers *all,
                                        const struct payload_key *key,
-                                       size_t size_max, struct spool *into);
+                                       size_t size_max,
+                                       struct payload_spool *into);
 /* Accepts NULL. */
 void transfer_close(struct payload_download *transfer);
 
