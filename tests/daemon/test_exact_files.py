@@ -226,7 +226,7 @@ def statistics_are_ordinary_weights_with_64_bits() -> None:
 
 def a_model_can_exceed_the_limit_of_other_responses() -> None:
     size = 2**21 + 2**16  # above 16 MiB
-    with running({"w": np.zeros(size)}) as members:
+    with running({"w": np.zeros(size)}, "--round", "4") as members:
         members.step(*({"w": np.arange(size) * factor} for factor in (1.0, 3.0)))
         assert np.array_equal(members.load("base1.npz")["w"], np.arange(size) * 2.0)
 
