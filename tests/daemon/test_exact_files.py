@@ -189,6 +189,9 @@ def check_repetition(*options: str) -> None:
             assert np.allclose(members.load("out.npz")["w"], mean, atol=0.02)
             assert json.loads(text)["applied_steps"] == steps, text
 
+        # No step has replaced an initial model, whatever the times of the files.
+        for member in 0, 1:
+            os.utime(members.directory / f"base{member}.npz", (2**31 - 1,) * 2)
         members.step(one, one)
         first = (members.directory / "base0.npz").read_bytes()
         members.step(two, two)

@@ -465,12 +465,15 @@ static enum exit_code submit_projection(struct exchange *job) {
                                job->change.count, job->digest);
 }
 
-/* Whether a command has replaced --base since the weights were trained. */
+/* Whether a step has replaced --base since the weights were trained. */
 static bool is_base_newer(const struct exchange *job) {
+    const char *parent = job->client->parent;
+    const bool is_initial = parent[strspn(parent, "0")] == '\0';
     struct platform_status base;
     struct platform_status trained;
 
-    return is_same_file(job->options->output, job->options->base) &&
+    return !is_initial &&
+           is_same_file(job->options->output, job->options->base) &&
            platform_stat(job->options->base, &base) == 0 &&
            platform_stat(job->trained_path, &trained) == 0 &&
            trained.kind == PLATFORM_REGULAR &&
@@ -483,18 +486,18 @@ static enum exit_code submit_change(struct exchange *job) {
     struct parent_search search = {0};
     enum exit_code code = read_policy(job);
 
-    if (code == EXIT_CODE_DONE && is_base_newer(job)) {
-        return say_usage(
-            "swarm",
-            "%s is older than --base, so it may have been "
-            "submitted, and would count twice; train again from %s",
-            job->trained_path, job->options->base);
-    }
     if (code == EXIT_CODE_DONE) {
         code = identify_parent(job, &search);
     }
     if (code != EXIT_CODE_DONE) {
         return code;
+    }
+    if (is_base_newer(job)) {
+        return say_usage(
+            "swarm",
+            "%s is older than --base, so it may have been "
+            "submitted, and would count twice; train again from %s",
+            job->trained_path, job->options->base);
     }
     code = has_arrays(job) ? submit_model(job, search.has_values)
                            : submit_projection(job);
