@@ -189,6 +189,9 @@ def check_repetition(*options: str) -> None:
             assert np.allclose(members.load("out.npz")["w"], mean, atol=0.02)
             assert json.loads(text)["applied_steps"] == steps, text
 
+        # No step has replaced an initial model, whatever the times of the files.
+        for member in 0, 1:
+            os.utime(members.directory / f"base{member}.npz", (2**31 - 1,) * 2)
         members.step(one, one)
         first = (members.directory / "base0.npz").read_bytes()
         members.step(two, two)
@@ -226,7 +229,7 @@ def statistics_are_ordinary_weights_with_64_bits() -> None:
 
 def a_model_can_exceed_the_limit_of_other_responses() -> None:
     size = 2**21 + 2**16  # above 16 MiB
-    with running({"w": np.zeros(size)}) as members:
+    with running({"w": np.zeros(size)}, "--round", "4") as members:
         members.step(*({"w": np.arange(size) * factor} for factor in (1.0, 3.0)))
         assert np.array_equal(members.load("base1.npz")["w"], np.arange(size) * 2.0)
 
