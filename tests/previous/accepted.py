@@ -3,7 +3,7 @@
 import re
 from collections import Counter
 
-EDIT = re.compile(r"edit: s/(.+)/(.*)/")  # applies an upgrade step to a command test
+EDIT = re.compile(r"edit: s/(.+)/(.*)/")  # applies an upgrade step to a test
 ENTRY = re.compile(r"((?:cli|python|manual)/\S+): (?!GAIN$)\S.*\n"
                    r"  upgrade: (?!STEP$)\S.*"
                    r"((?:\n  +\S.*)+)", re.MULTILINE)

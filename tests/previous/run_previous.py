@@ -70,6 +70,15 @@ class Release:
             shutil.rmtree(tree / name)
             (tree / name).symlink_to(source / name)
 
+    def upgrade(self, case, script):
+        """Returns the script with its listed edits, and the edits that matched."""
+        matched = []
+        for line in self.listed.get(case, []):
+            if edit := accepted.EDIT.fullmatch(line):
+                script, count = re.subn(edit[1], edit[2], script)
+                matched += [line] if count else []
+        return script, matched
+
     def cli(self):
         runner = load_runner(self.tree / "tests/cli/run_cli.py")
         return {path.stem: partial(self.run_command_test, runner, path)
@@ -77,11 +86,8 @@ class Release:
 
     def run_command_test(self, runner, path):
         test = runner.read_test(path)
-        script = test["script"]
-        for line in self.listed.get(f"cli/{path.stem}", []):
-            if edit := accepted.EDIT.fullmatch(line):
-                script, count = re.subn(edit[1], edit[2], script)
-                yield from [line] if count else []  # otherwise, the line is stale
+        script, edits = self.upgrade(f"cli/{path.stem}", test["script"])
+        yield from edits
         result = runner.blur(runner.run_script(script, self.build),
                              test.get("blur", ""))
         for part, text in result.items():
@@ -149,11 +155,15 @@ class Release:
         self.require_wheel()
         tests = self.tree / "bindings/python/tests"
         support = self.tree / "tests/support"
-        for path in (*tests.glob("*.py"), *support.glob("*.py")):
-            path.write_text(python_rules.rewrite(path.read_text()))
+        cases = {}
+        for path in sorted((*tests.glob("*.py"), *support.glob("*.py"))):
+            name = path.stem.removeprefix("test_")
+            script, edits = self.upgrade(f"python/{name}", path.read_text())
+            path.write_text(python_rules.rewrite(script))
+            if path.parent == tests and name != path.stem:
+                cases[name] = partial(self.run_python_test, path, edits)
         (self.tree / "wording").write_bytes(pickle.dumps(self.wording))
-        return {path.stem.removeprefix("test_"): partial(self.run_python_test, path)
-                for path in sorted(tests.glob("test_*.py"))}
+        return cases
 
     def run_script(self, path, **variables):
         arguments = [self.tree, self.build / "qres"]
@@ -164,7 +174,7 @@ class Release:
             stdin=subprocess.DEVNULL, capture_output=True, errors="backslashreplace",
             timeout=HANG_LIMIT_S)
 
-    def run_python_test(self, path):
+    def run_python_test(self, path, edits):
         done = self.run_script(path)
         cases = python_rules.read_results(done)
         # A case may expect a reworded Notice, but must not count an additional one.
@@ -175,7 +185,8 @@ class Release:
                      for name, lines in cases.items()}
         if any(cases.values()):
             tap.comment(done.stderr)
-        return [f"{name} {line}" for name, lines in cases.items() for line in lines]
+        return edits + [f"{name} {line}"
+                        for name, lines in cases.items() for line in lines]
 
 
 def check_case(name, case, listed):
