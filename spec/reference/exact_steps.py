@@ -212,8 +212,10 @@ def apply_sums(parent: bytes, sums: Sequence[Sequence[int]], examples: Sequence[
     for (section, p), column in zip(flatten(parent), zip(*sums)):
         total = sum(e * signed(m, 64) for e, m in zip(examples, column))
         moved = to_number(section, p) + Fraction(total, sum(examples) << gain)
-        values[SECTIONS.index(section)].append(
-            round_to(section, moved) if any(column) else p)
+        bits = round_to(section, moved)
+        if section != INTEGERS and abs(to_number(section, bits)) * 2**gain <= 5.5:
+            bits = 0
+        values[SECTIONS.index(section)].append(bits if any(column) else p)
     return write_model(parent[:32], values)
 
 

@@ -163,6 +163,27 @@ def leader_without_a_script_fetches_the_initial_model(directory: Path) -> None:
         swarm.train_all()
 
 
+def saved_weights_count_once_after_a_new_start(directory: Path) -> None:
+    with Members(directory, 2, 600) as swarm:
+        swarm.start_all()
+        swarm.connect(swarm.numbers)
+        swarm.train_all()
+        trained = {number: train(swarm.weights, number) for number in swarm.numbers}
+        raises(qres.SwarmTimeoutError, "", swarm.clients[1].average, trained[1],
+               examples=1, timeout=0.5)
+        swarm.weights = swarm.clients[2].average(trained[2], examples=2)
+        assert swarm.clients[2].last.contributors == (1, 2)
+        swarm.stop(1)
+        swarm.start(1)
+        swarm.connect([1])
+        again = swarm.clients[1].average(trained[1], examples=1)
+        assert again.tobytes() == swarm.weights.tobytes()
+        assert swarm.clients[1].last.applied_steps == 2
+        # Once their result has arrived, the same weights are a new submission.
+        model = swarm.take_step(trained)
+        assert (model.applied_steps, model.contributors) == (3, (1, 2))
+
+
 def all_recorders_restart(directory: Path) -> None:
     with Members(directory, 3, SPOOLED) as swarm:
         for step, end in enumerate((swarm.kill, swarm.stop, None), 1):
@@ -242,6 +263,13 @@ def masked_evaluation_omits_an_incomplete_group(directory: Path) -> None:
         swarm.start_all()
         swarm.connect(swarm.numbers)
         swarm.take_step(dict.fromkeys(swarm.numbers, swarm.initial + 1))
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always")
+            results = swarm.call_all(lambda number, client: client.evaluate(
+                {"all": 1, **({"own": 2} if number == 1 else {})}))
+        assert all(list(result.metrics) == ["all"] for result in results), results
+        assert sum("own has no mean" in str(each.message) for each in caught) == 1
+        swarm.take_step(dict.fromkeys(swarm.numbers, swarm.initial + 2))
         swarm.kill(6)
         del swarm.clients[6]
         assert swarm.call_all(evaluate) == 5 * [(9, 1 + 9 + 25)]
@@ -275,6 +303,7 @@ def unwritable_spool_is_reported_and_outlasted(directory: Path) -> None:
 
 CASES = (ten_members_train_through_faults, untrusted_swarm_resists_one_member,
          leader_without_a_script_fetches_the_initial_model, all_recorders_restart,
+         saved_weights_count_once_after_a_new_start,
          private_member_abstains_first_in_python,
          private_member_abstains_first_by_command, upload_outlasts_several_steps,
          masked_evaluation_omits_an_incomplete_group,

@@ -126,8 +126,29 @@ def masks_cancel_within_their_resolution():
             gap = 1 if section is INTEGERS else max(
                 section.least, max(map(abs, numbers)) / 2**section.fraction)
             bound = Fraction(gap, 2 if section.width == 64 else 1) + Fraction(3, 2**43)
+            bound += Fraction(11, 2**43) if got == 0 else 0
             assert abs(to_number(section, got) - mean) <= bound, (section, column, got)
             assert len(set(column)) > 1 or got == column[0]
+
+
+def masks_keep_zeros():
+    draw = random.Random(SEED)
+    models = make_models(
+        lambda section: [round_to(section, Fraction(draw.uniform(0.1, 9))), 0, 0, 0], 300)
+    assert run("masked", models, [101, 257, 389]) == models[1]
+
+
+def integers_are_clipped_on_their_own():
+    """Each member counts its own class. The last one also attacks the floats."""
+    def model(counts, value):
+        return [[], [(start + count) % 2**64 for count in counts],
+                [round_to(BINARY32, Fraction(value))], [], []]
+
+    for start in 0, -2**63, 2**63 - 101:
+        trained = [model([100 * (k == i) for k in range(4)], 1 + 400 * (i == 3))
+                   for i in range(4)]
+        result = run("clipped", [model([0] * 4, 0), *trained], [1] * 4)
+        assert result == model([25] * 4, 1), result
 
 
 def an_outlier_has_no_weight():
@@ -136,8 +157,8 @@ def an_outlier_has_no_weight():
         return [[], [counter], [round_to(BINARY32, Fraction(value))] * 20000, [], []]
 
     honest = [model(1, 10), model(1, 20), model(3, 40), model(3, 50)]
-    result = run("clipped", [model(0, 0), *honest, model(400, 2**62), model(-9, 0)],
-                 [1] * 6)
+    result = run("clipped", [model(0, 0), *honest, model(400, 2**62),
+                             model(-9, 2**63)], [1] * 6)
     assert result == model(2, 30), (result[1], result[2][0])
     result = run("clipped", [model(0, 0), model(1, 1), model(2, 2), model(4, 9)],
                  [1] * 3)
@@ -149,4 +170,5 @@ if __name__ == "__main__":
     print(f"# seed {SEED}")
     sys.exit(tap.run([the_mean_is_rounded_once, blocks_are_independent,
                       values_that_are_not_finite_are_refused,
-                      masks_cancel_within_their_resolution, an_outlier_has_no_weight]))
+                      masks_cancel_within_their_resolution, masks_keep_zeros,
+                      integers_are_clipped_on_their_own, an_outlier_has_no_weight]))

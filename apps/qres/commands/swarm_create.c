@@ -444,6 +444,8 @@ static void print_precision(const struct qres_training *training) {
         printf("range:    a weight must change by less than %.7g per step, "
                "and changes have a resolution of %.2g; --range scales both\n",
                ldexp(1, CREATE_LANE_BITS - bits), ldexp(1, -bits));
+        puts("          a mean of float32 or shorter types can also differ by "
+             "one unit in the members' last place");
     } else if (qres_training_has_payloads(training)) {
         printf("mean:     %s, rounded once to each array's type\n",
                training->faults == 0 ? "exact" : "clipped");
@@ -534,7 +536,8 @@ static void print_traffic(const struct swarm_founding *founding) {
                format_traffic(traffic.unseated, text));
     }
     putchar('\n');
-    if (qres_training_has_payloads(&founding->training)) {
+    if (qres_training_has_payloads(&founding->training) &&
+        !qres_training_has_groups(&founding->training)) {
         puts("          lossless compression usually makes that less");
     }
     print_traffic_limits(founding);

@@ -543,7 +543,7 @@ static enum exit_code write_model(struct exchange *job) {
         output_commit(&job->out, &job->fault) != QRES_OK) {
         return fault_say(&job->fault, job->options->output);
     }
-    if (!job->client->is_exact) {
+    if (!is_exact(job) && !has_arrays(job)) {
         warn_of_trained_variance(&job->initial);
     }
     if (has_model && model == &job->initial) {

@@ -29,6 +29,9 @@ Floats = NDArray[np.float64]
 FEATURE_MAX = 1e100
 NORM_MIN = 1e-100
 
+# Beyond these, Unix times were converted with a wrong unit, which shortens the blocks.
+DAY_MIN, DAY_MAX = np.datetime64("0001-01-01"), np.datetime64("9999-12-31")
+
 BOOLEANS = {"true": 1, "false": 0}
 ISO_TIME = re.compile(
     r"(\d{4}-\d\d-\d\d(?:[T ]\d\d(?::\d\d(?::\d\d(?:\.\d{1,6})?)?)?)?)"
@@ -38,6 +41,9 @@ TIME_REFUSAL = (
     'Convert Unix times with np.asarray(times).astype("datetime64[s]") or '
     'pd.to_datetime(times, unit="s"), where "s" is their unit; add a date to '
     "durations, and parse text that is not ISO 8601")
+TIME_UNIT_REFUSAL = (
+    "invalid start or end 'CELL': expected a year from 1 to 9999. Convert Unix times "
+    'with their own unit, such as "datetime64[ms]" for milliseconds')
 
 
 @dataclass(frozen=True, eq=False)
@@ -331,7 +337,11 @@ def read_times(values: Any) -> tuple[NDArray[Any], NDArray[np.bool_], str]:
     else:
         cells = np.where(mask_of(values), np.array(None), times.astype(object))
         times, known, form = read_time_cells(cells)
-    return times - np.datetime64(0, "D"), known, form
+    days = times.astype("M8[D]")
+    is_date = (days >= DAY_MIN) & (days <= DAY_MAX)
+    notify_unreadable("times", times, find_unreadable(times, is_date, TIME_UNIT_REFUSAL))
+    known[known] = is_date
+    return times[is_date] - np.datetime64(0, "D"), known, form
 
 
 def read_block(block: Any) -> Any:

@@ -450,6 +450,8 @@ class Swarm:
             evaluation = newest.evaluation if newest and is_same else None
         finally:
             self._hold_lease()
+        if evaluation is not None:
+            self._note_hidden(body, evaluation)
         if self.last is not None and evaluation is not None:
             self.last = replace(self.last, evaluation=evaluation)
         return evaluation
@@ -580,6 +582,7 @@ class Swarm:
         if model is None or ("weights" in body
                              and len(model.weights) != len(body["weights"])):
             raise self._api.unexpected(200)
+        self._note_hidden(body, model)
         result = model.weights_like(weights)
         self._continue_from(model)
         return result
@@ -688,6 +691,14 @@ class Swarm:
     def _note_omission(self, name: str) -> None:
         self._api.notify_once(f"{name} is NaN or infinite; this member omits such "
                               "values from the swarm's mean")
+
+    def _note_hidden(self, body: dict[str, Any],
+                     result: SwarmModel | SwarmEvaluation) -> None:
+        names = [name for name in body.get("metrics", ()) if name not in result.metrics]
+        names += ["loss"] if "loss" in body and result.loss is None else []
+        if names and self._policy is not None and self._policy.group:
+            self._api.notify_once(f"{names[0]} has no mean; with masks, a value counts "
+                                  "only if all members of the group report it")
 
     def _make_report(self, loss: float | None, examples: int | None,
                      metrics: Mapping[str, float] | None) -> dict[str, Any]:

@@ -148,6 +148,13 @@ def test_times_and_blocks_without_a_unit_are_refused(_):
         for changes in {"start": times}, {"end": times}:
             with TestCase().assertRaisesRegex(qres.UsageError, r"datetime64\[s\]"):
                 call(**changes)
+    wrong = unix_ms.astype("M8[s]")
+    for times in wrong, list(wrong), (unix_ms * 1000).astype("M8[ms]"):
+        with TestCase().assertRaisesRegex(qres.UsageError, "year from 1 to 9999"):
+            call(start=times, end=times)
+    with TestCase().assertWarnsRegex(qres.Notice, "dropped 1 of 5"):
+        sums = call(end=np.r_[STAMPS[:4] + HOUR, wrong[4]])
+    assert np.allclose(sums.matrix, [[0.6, 1], [0, 0.8], [0, 0]])
     for block in 86400, 86400.0, "1D", np.timedelta64(1, "M"), 0 * DAY, -DAY, pd.NaT:
         for count in 0, 5:
             with TestCase().assertRaisesRegex(qres.UsageError, "timedelta64"):

@@ -427,6 +427,25 @@ static int report_failure(const struct committee_host *committee,
     return fault_set(fault, result, "%s", committee->failure);
 }
 
+/*
+ * A script that crashed before the answer joins again, so its saved weights
+ * come with a newer parent.
+ */
+static bool repeats_record(const struct submission_record *record,
+                           const uint8_t fingerprint[QRES_BLAKE3_SIZE],
+                           size_t values_part) {
+    const bool may_have_counted = record->outcome == OUTCOME_INCLUDED ||
+                                  record->outcome == OUTCOME_UNKNOWN;
+
+    if (values_part != 0 && may_have_counted &&
+        memcmp(record->fingerprint, fingerprint, values_part) == 0) {
+        return true;
+    }
+    return record->outcome != OUTCOME_NONE &&
+           memcmp(record->fingerprint + values_part, fingerprint + values_part,
+                  QRES_BLAKE3_SIZE - values_part) == 0;
+}
+
 int committee_host_submit(struct committee_host *committee,
                           const struct model_submission *submission,
                           struct fault *fault) {
@@ -446,8 +465,8 @@ int committee_host_submit(struct committee_host *committee,
     }
     submission_hash(committee, submission, fingerprint);
     is_retry =
-        record->outcome != OUTCOME_NONE &&
-        memcmp(record->fingerprint, fingerprint, sizeof fingerprint) == 0;
+        repeats_record(record, fingerprint,
+                       submission_values_part(committee, submission->kind));
     if (refusal != NULL && !is_retry) {
         return fault_set(fault, QRES_E_STATE, "%s", refusal);
     }
@@ -668,6 +687,9 @@ static bool keeps_answer(const struct committee_host *committee) {
 
 void committee_host_note_trainer(struct committee_host *committee,
                                  enum trainer_event event) {
+    const size_t values_part =
+        submission_values_part(committee, committee->store.record.kind);
+
     switch (event) {
     case TRAINER_WAITS:
         committee->abandoned_us = 0;
@@ -679,10 +701,15 @@ void committee_host_note_trainer(struct committee_host *committee,
     case TRAINER_DETACHED:
         committee->grace_us = event == TRAINER_DETACHED ? DETACHED_US : 0;
         committee->abandoned_us = link_udp_now();
+        if (event == TRAINER_DETACHED && values_part != 0) {
+            submission_store_forget_values(&committee->store, values_part);
+        }
         break;
     case TRAINER_ANSWERED:
         if (!keeps_answer(committee)) {
             submission_store_forget(&committee->store);
+        } else if (values_part != 0) {
+            submission_store_forget_values(&committee->store, values_part);
         }
         break;
     case TRAINER_FAILS:

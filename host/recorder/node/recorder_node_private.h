@@ -201,6 +201,9 @@ void submission_store_close(struct submission_store *store);
 /* Replaces the record. Call it before the change can leave the node. */
 void submission_store_begin(struct submission_store *store,
                             const struct submission_record *record);
+/* Erases the first `size` bytes of the fingerprint: no answer is owed. */
+void submission_store_forget_values(struct submission_store *store,
+                                    size_t size);
 /* Writes a modified record. */
 void submission_store_save(struct submission_store *store);
 /* Clears the record. A later tick clears the file, in case of a crash now. */
@@ -359,6 +362,9 @@ int submission_check(const struct committee_host *committee,
 int submission_check_range(const struct committee_host *committee,
                            const struct model_submission *submission,
                            struct fault *fault);
+/* The number of a fingerprint's first bytes that do not cover the parent. */
+size_t submission_values_part(const struct committee_host *committee,
+                              enum qres_submission_kind kind);
 /* Computes the fingerprint: spec/model_history.md 3. */
 void submission_hash(const struct committee_host *committee,
                      const struct model_submission *submission,

@@ -115,6 +115,12 @@ void submission_store_forget(struct submission_store *store) {
     store->delivered_ms = monotonic_ms();
 }
 
+void submission_store_forget_values(struct submission_store *store,
+                                    size_t size) {
+    memset(store->record.fingerprint, 0, size);
+    store->delivered_ms = monotonic_ms();
+}
+
 void submission_store_tick(struct submission_store *store) {
     if (store->delivered_ms != 0 &&
         monotonic_ms() - store->delivered_ms >= DELIVERY_MS) {

@@ -193,6 +193,14 @@ static void hash_evaluation(struct qres_blake3 *hash,
                      submission->metric_count * sizeof *submission->metrics);
 }
 
+size_t submission_values_part(const struct committee_host *committee,
+                              enum qres_submission_kind kind) {
+    return kind == QRES_SUBMIT_CHANGE &&
+                   qres_training_has_payloads(&committee->node->file.training)
+               ? QRES_BLAKE3_SIZE / 2
+               : 0;
+}
+
 /* In a masked swarm, the command's retry can name another parent. */
 void submission_hash(const struct committee_host *committee,
                      const struct model_submission *submission,
@@ -202,6 +210,7 @@ void submission_hash(const struct committee_host *committee,
     const size_t size = submission->is_block_sum
                             ? 0
                             : submission->count * sizeof *submission->values;
+    const size_t shared = submission_values_part(committee, submission->kind);
     struct qres_blake3 hash;
 
     qres_blake3_init(&hash);
@@ -218,11 +227,13 @@ void submission_hash(const struct committee_host *committee,
         qres_blake3_push(&hash, submission->values, size);
     }
     qres_blake3_push(&hash, &form, 1);
+    qres_blake3_pull(&hash, 0, fingerprint, shared);
     if (submission->parent != NULL &&
         !committee->node->file.training.is_masked) {
         qres_blake3_push(&hash, submission->parent, QRES_BLAKE3_SIZE);
     }
-    qres_blake3_pull(&hash, 0, fingerprint, QRES_BLAKE3_SIZE);
+    qres_blake3_pull(&hash, shared, fingerprint + shared,
+                     QRES_BLAKE3_SIZE - shared);
 }
 
 /* ---- conversion --------------------------------------------------------- */

@@ -22,25 +22,32 @@ enum {
         QRES_TRAINING_WEIGHTS_MAX / MODEL_BLOCK_COUNT + VALUE_TYPE_COUNT
 };
 
+/* Integers are clipped on their own, so that a counter cannot hide an attack. */
+enum clipping_class { CLASS_FLOATS, CLASS_INTEGERS, CLASS_COUNT };
+
 /* The current block of one member, and its distances from the centre. */
 struct member_block {
     struct difference_reader reader;
     uint8_t buffer[MODEL_BLOCK_SIZE];
-    uint8_t distances[8 * MODEL_BLOCKS_MAX];
+    uint8_t distances[CLASS_COUNT][8 * MODEL_BLOCKS_MAX];
 };
 
 struct mean_pass {
     const struct aggregation *step;
     struct model_block block;
     const uint8_t *rows[ROWS_MAX];
-    uint32_t weights[ROWS_MAX];
-    size_t measured; /* blocks that have a distance */
+    uint32_t weights[CLASS_COUNT][ROWS_MAX];
+    size_t measured[CLASS_COUNT]; /* blocks that have a distance */
     uint8_t scratch[2][MODEL_BLOCK_SIZE];
     struct member_block members[];
 };
 
 /* Processes the current block. `out` is that block of the new model. */
 typedef void block_visitor(struct mean_pass *pass, uint8_t *out);
+
+static enum clipping_class class_of(const struct model_block *block) {
+    return block->type == VALUE_I64 ? CLASS_INTEGERS : CLASS_FLOATS;
+}
 
 static struct mean_pass *open_mean_pass(const struct aggregation *step) {
     struct mean_pass *pass =
@@ -57,7 +64,7 @@ static int run_mean_pass(struct mean_pass *pass, block_visitor *visit,
     const struct aggregation *step = pass->step;
 
     pass->block = (struct model_block){0};
-    pass->measured = 0;
+    memset(pass->measured, 0, sizeof pass->measured);
     for (size_t i = 0; i < step->count; i++) {
         pass->members[i].reader =
             (struct difference_reader){step->payloads[i], 0};
@@ -76,8 +83,8 @@ static int run_mean_pass(struct mean_pass *pass, block_visitor *visit,
 /* ---- the plain mean ------------------------------------------------------ */
 
 static void average_block(struct mean_pass *pass, uint8_t *out) {
-    const struct value_rows rows = {pass->rows, pass->weights,
-                                    pass->step->count};
+    const struct value_rows rows = {
+        pass->rows, pass->weights[class_of(&pass->block)], pass->step->count};
 
     value_rows_mean(&rows, &pass->block, out);
 }
@@ -90,7 +97,8 @@ int aggregate_plain(const struct aggregation *step, uint8_t *model) {
         return QRES_E_MEMORY;
     }
     for (size_t i = 0; i < step->count; i++) {
-        pass->weights[i] = step->terms[i].examples;
+        pass->weights[CLASS_FLOATS][i] = step->terms[i].examples;
+        pass->weights[CLASS_INTEGERS][i] = step->terms[i].examples;
     }
     result = run_mean_pass(pass, average_block, model);
     free(pass);
@@ -99,12 +107,17 @@ int aggregate_plain(const struct aggregation *step, uint8_t *model) {
 
 /* ---- the clipped mean ---------------------------------------------------- */
 
+/* Integers are relative to the centre, as binary64 cannot hold large ones. */
 static void widen_block(const struct model_block *block, const uint8_t *values,
-                        uint8_t *out) {
+                        const uint8_t *centre, uint8_t *out) {
+    const enum value_type type = block->type;
+
     for (size_t i = 0; i < block->count; i++) {
+        uint64_t bits = value_load(type, values, i);
         double value =
-            value_to_double(block->type, value_load(block->type, values, i));
-        uint64_t bits;
+            type == VALUE_I64
+                ? value_subtract(type, bits, value_load(type, centre, i))
+                : value_to_double(type, bits);
 
         memcpy(&bits, &value, sizeof bits);
         qres_store64(out + 8 * i, bits);
@@ -113,22 +126,22 @@ static void widen_block(const struct model_block *block, const uint8_t *values,
 
 static void measure_distances(struct mean_pass *pass, const uint8_t *centre) {
     const struct model_block *block = &pass->block;
+    const enum clipping_class kind = class_of(block);
 
-    if (block->type == VALUE_I64) {
-        return;
-    }
-    widen_block(block, centre, pass->scratch[0]);
+    widen_block(block, centre, centre, pass->scratch[0]);
     for (size_t i = 0; i < pass->step->count; i++) {
         uint64_t distance = 0;
 
         if (memcmp(pass->rows[i], centre, block->size) != 0) {
-            widen_block(block, pass->rows[i], pass->scratch[1]);
+            widen_block(block, pass->rows[i], centre, pass->scratch[1]);
             distance = qres_exact_distance(pass->scratch[1], pass->scratch[0],
                                            8 * block->count);
         }
-        qres_store64(pass->members[i].distances + 8 * pass->measured, distance);
+        qres_store64(pass->members[i].distances[kind] +
+                         8 * pass->measured[kind],
+                     distance);
     }
-    pass->measured++;
+    pass->measured[kind]++;
 }
 
 /* Stores the two middle values of a column in the scratch rows. */
@@ -168,6 +181,7 @@ static void start_centre(struct mean_pass *pass, uint8_t *centre) {
 }
 
 static void move_centre(struct mean_pass *pass, uint8_t *centre) {
+    const uint32_t *factors = pass->weights[class_of(&pass->block)];
     const uint8_t *rows[ROWS_MAX];
     uint32_t weights[ROWS_MAX];
     size_t count = 0;
@@ -175,13 +189,11 @@ static void move_centre(struct mean_pass *pass, uint8_t *centre) {
     pass->rows[pass->step->count] = centre;
     for (size_t i = 0; i <= pass->step->count; i++) {
         rows[count] = pass->rows[i];
-        weights[count] = pass->weights[i];
-        count += pass->weights[i] != 0;
+        weights[count] = factors[i];
+        count += factors[i] != 0;
     }
-    if (pass->block.type != VALUE_I64) {
-        value_rows_mean(&(struct value_rows){rows, weights, count},
-                        &pass->block, centre);
-    }
+    value_rows_mean(&(struct value_rows){rows, weights, count}, &pass->block,
+                    centre);
 }
 
 static void move_and_measure(struct mean_pass *pass, uint8_t *centre) {
@@ -190,23 +202,26 @@ static void move_and_measure(struct mean_pass *pass, uint8_t *centre) {
 }
 
 /* What the members lose by clipping is the weight of the centre. */
-static void weigh_by_distance(struct mean_pass *pass) {
+static void weigh_by_distance(struct mean_pass *pass,
+                              enum clipping_class kind) {
     const size_t count = pass->step->count;
+    const size_t size = 8 * pass->measured[kind];
+    uint32_t *weights = pass->weights[kind];
     uint64_t distances[QRES_TRAINING_MEMBERS_MAX];
     uint64_t sorted[QRES_TRAINING_MEMBERS_MAX];
     uint64_t radius;
 
-    memset(pass->scratch[0], 0, 8 * pass->measured);
+    memset(pass->scratch[0], 0, size);
     for (size_t i = 0; i < count; i++) {
-        distances[i] = qres_exact_distance(
-            pass->members[i].distances, pass->scratch[0], 8 * pass->measured);
+        distances[i] = qres_exact_distance(pass->members[i].distances[kind],
+                                           pass->scratch[0], size);
         sorted[i] = distances[i];
     }
     radius = qres_exact_median(sorted, count);
-    pass->weights[count] = 0;
+    weights[count] = 0;
     for (size_t i = 0; i < count; i++) {
-        pass->weights[i] = qres_exact_clipping_factor(distances[i], radius);
-        pass->weights[count] += QRES_UNCLIPPED - pass->weights[i];
+        weights[i] = qres_exact_clipping_factor(distances[i], radius);
+        weights[count] += QRES_UNCLIPPED - weights[i];
     }
 }
 
@@ -217,7 +232,8 @@ int aggregate_clipped(const struct aggregation *step, uint8_t *model) {
 
     for (int left = EXACT_CLIPPING_ITERATIONS; result == QRES_OK && left != 0;
          left--) {
-        weigh_by_distance(pass);
+        weigh_by_distance(pass, CLASS_FLOATS);
+        weigh_by_distance(pass, CLASS_INTEGERS);
         result = run_mean_pass(pass, left > 1 ? move_and_measure : move_centre,
                                model);
     }

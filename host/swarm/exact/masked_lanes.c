@@ -5,6 +5,7 @@
  */
 #include "aggregation.h"
 
+#include <math.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -146,6 +147,7 @@ struct group_sum {
 struct summing_job {
     const struct aggregation *step;
     int lane_bits;
+    double error_max; /* of a group's sum, from the rounding of its lanes */
     uint64_t examples;
     size_t group_count;
     size_t groups_of[QRES_TRAINING_MEMBERS_MAX]; /* by contributor */
@@ -191,6 +193,7 @@ static int sum_block(struct summing_job *job, size_t position, size_t count) {
 static uint64_t apply_sums(struct summing_job *job, enum value_type type,
                            size_t index, uint64_t parent) {
     bool is_changed = false;
+    uint64_t value;
 
     for (size_t i = 0; i < job->group_count; i++) {
         const struct group_sum *group = &job->groups[i];
@@ -203,7 +206,12 @@ static uint64_t apply_sums(struct summing_job *job, enum value_type type,
         return parent;
     }
     value_add(&job->sum, type, parent, (int64_t)job->examples);
-    return value_take(&job->sum, type, job->examples);
+    value = value_take(&job->sum, type, job->examples);
+    /* Otherwise a probability that all members set to 0 could be negative. */
+    return type != VALUE_I64 &&
+                   fabs(value_to_double(type, value)) <= job->error_max
+               ? 0
+               : value;
 }
 
 static int sum_blocks(struct summing_job *job, uint8_t *model) {
@@ -236,6 +244,7 @@ int aggregate_masked(const struct aggregation *step, int lane_bits,
     }
     job->step = step;
     job->lane_bits = lane_bits;
+    job->error_max = ldexp(GROUP_SIZE_MAX, -lane_bits - 1);
     index_groups(job);
     result = sum_blocks(job, model);
     free(job);
