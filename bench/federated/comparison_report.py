@@ -1,4 +1,5 @@
 """comparison_report.py: writes the page on the defaults of `qres swarm create`."""
+import os
 from collections.abc import Mapping, Sequence
 
 import figures
@@ -37,6 +38,11 @@ To write this page, install `flwr`, `torch` and Debian's `iproute2`,
 `dataset-fashion-mnist` and `fortunes`, allow user namespaces, fetch the
 [sensor data](large_models.md#data-and-licence), and run
 `bench/run_federated.py build/release --defaults --seeds {seeds}` on an idle machine.
+"""
+ROUND_TRIPS = """
+A swarm's step takes about eight round trips in sequence: the members report that they
+are ready, and the leader invites them, fetches their payloads and announces a result,
+whose model they then fetch. Flower's round requires one.
 """
 
 
@@ -149,14 +155,16 @@ def write_times(rows: Sequence[Row | SizeRow]) -> str:
     return section("Wall time", f"""\
 Milliseconds per step after the first, and seconds for the whole run with the start of
 the clients and recorders. All processes share {figures.cores()}, and the systems run in
-turn. The clients of Flower {with_flower.load().__version__} connect to `start_server`.
+turn, at a load average of {os.getloadavg()[2]:.0f} with their own processes. Single
+runs can differ by half.
+The clients of Flower {with_flower.load().__version__} connect to `start_server`.
 The swarms use early steps, which are the default only on one machine; elsewhere, give
 `--early-steps`. With `--untrusted`, steps follow the clock, and are several times
 longer. For the second table, a relay on the same cores delays every IP packet between
 nodes by {FAR_MS // 2} ms, without loss or a limit on the rate. The tasks then stop
 after {FAR_STEPS} steps, and the swarms have `{" ".join(FAR_OPTIONS)}`."""
     ) + write_table("Loopback", 0, ["flower", "swarm", "rounded"]) + write_table(
-        f"Round trip of {FAR_MS} ms", FAR_MS, ["flower", "swarm"])
+        f"Round trip of {FAR_MS} ms", FAR_MS, ["flower", "swarm"]) + ROUND_TRIPS
 
 
 def write_sizes(rows: list[SizeRow]) -> str:
