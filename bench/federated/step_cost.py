@@ -52,7 +52,8 @@ def train_once(sources: Sources, model: Model,
     """Returns the initial weights and each member's change."""
     work = dataclasses.replace(WORKLOADS["mlp"], network=model.network,
                                optimiser="adam", batches=BATCHES)
-    parts, changes = work.load(sources, 0).members, []
+    parts = work.load(sources, 0).members
+    changes: list[Floats] = []
     for member in range(members):
         client = Client(work, parts[member % len(parts)], RATE, 0, member)
         changes.append(client.fit([client.initial], {})[0][0] - client.initial)

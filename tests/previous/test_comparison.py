@@ -138,7 +138,7 @@ def python_cases_report_each_difference(tree):
     (tree / "a.py").write_text(python_rules.rewrite(PYTHON_TEST))
     release = Release.__new__(Release)
     release.tree = release.build = release.venv = tree
-    found = release.run_python_test(tree / "a.py")
+    found = release.run_python_test(tree / "a.py", [])
     assert [line.split()[1] for line in found[:4]] == ["4", "5", "6", "7"], found
     assert found[0] == "test_values 4 assert 1 + 1 == 3 -> AssertionError 2"
     assert found[3].endswith("-> ValueError")

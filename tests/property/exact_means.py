@@ -134,21 +134,22 @@ def masks_cancel_within_their_resolution():
 def masks_keep_zeros():
     draw = random.Random(SEED)
     models = make_models(
-        lambda section: [round_to(section, Fraction(draw.uniform(0.1, 9))), 0, 0, 0], 300)
+        lambda section: [round_to(section, Fraction(draw.uniform(0.1, 9))), 0, 0, 0],
+        300)
     assert run("masked", models, [101, 257, 389]) == models[1]
 
 
 def integers_are_clipped_on_their_own():
     """Each member counts its own class. The last one also attacks the floats."""
-    def model(counts, value):
+    def model(start, counts, value):
         return [[], [(start + count) % 2**64 for count in counts],
                 [round_to(BINARY32, Fraction(value))], [], []]
 
     for start in 0, -2**63, 2**63 - 101:
-        trained = [model([100 * (k == i) for k in range(4)], 1 + 400 * (i == 3))
+        trained = [model(start, [100 * (k == i) for k in range(4)], 1 + 400 * (i == 3))
                    for i in range(4)]
-        result = run("clipped", [model([0] * 4, 0), *trained], [1] * 4)
-        assert result == model([25] * 4, 1), result
+        result = run("clipped", [model(start, [0] * 4, 0), *trained], [1] * 4)
+        assert result == model(start, [25] * 4, 1), result
 
 
 def an_outlier_has_no_weight():

@@ -339,7 +339,8 @@ def read_times(values: Any) -> tuple[NDArray[Any], NDArray[np.bool_], str]:
         times, known, form = read_time_cells(cells)
     days = times.astype("M8[D]")
     is_date = (days >= DAY_MIN) & (days <= DAY_MAX)
-    notify_unreadable("times", times, find_unreadable(times, is_date, TIME_UNIT_REFUSAL))
+    is_unreadable = find_unreadable(times, is_date, TIME_UNIT_REFUSAL)
+    notify_unreadable("times", times, is_unreadable)
     known[known] = is_date
     return times[is_date] - np.datetime64(0, "D"), known, form
 

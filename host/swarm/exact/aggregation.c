@@ -22,7 +22,7 @@ enum {
         QRES_TRAINING_WEIGHTS_MAX / MODEL_BLOCK_COUNT + VALUE_TYPE_COUNT
 };
 
-/* Integers are clipped on their own, so that a counter cannot hide an attack. */
+/* Integers are clipped separately, so that a counter cannot hide an attack. */
 enum clipping_class { CLASS_FLOATS, CLASS_INTEGERS, CLASS_COUNT };
 
 /* The current block of one member, and its distances from the centre. */
