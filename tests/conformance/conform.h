@@ -92,6 +92,7 @@ void conform_training(struct conform *c);
 void conform_committee(struct conform *c);
 void conform_extended(struct conform *c);
 void conform_masked(struct conform *c);
+void conform_exact(struct conform *c);
 void conform_link(struct conform *c);
 void conform_member(struct conform *c);
 

@@ -149,6 +149,7 @@ int main(void) {
     conform_extended(&c);
     conform_plan(&c);
     conform_masked(&c);
+    conform_exact(&c);
     conform_section(&c, NULL);
     return 0;
 }
