@@ -1,8 +1,10 @@
 /* test_home.mjs: from an empty recorder to a home with rules and notifications. The tests share it. */
 import assert from "node:assert/strict";
 import { execSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { after, before, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { fits, isAccessible, open, shows, withBrowser } from "./browser.mjs";
 import { Recorder } from "./recorder.mjs";
 
@@ -213,6 +215,8 @@ test("warnings quote their rules, and follow the faults of devices", async () =>
     await shows(summary, /Rule firing.*No readings\s*Cellar.*Rule dry\s+the rule "dry: kW:value\{entity_id=dryer\} > 1" has lost/s);
     await shows(summary, /Rule shut\s+the rule "shut: \*:value\{entity_id=d\} = 7" matches/);
   });
+  // The page can show an alert up to a second before it is stored.
+  while (!readFileSync(`${home.state}/alerts/journal`, "utf8").includes("has lost a series")) await sleep(50);
   await restart(...OPTIONS, ...rules);
   await visit("health", async (page) => {
     await shows(region(page, "Rules"), /> 1\s*its entity has changed its unit/);
