@@ -1,13 +1,12 @@
 /*
  * fuzz_damage.c: any bytes as the list of damage reports.
  *
- * Tests: fuzz of base/io and series/store. A report that was read stays the
+ * Tests: fuzz of base/io and file/wal. A report that was read stays the
  * same when it is written and read again.
  */
 #include "damage_report.h"
 #include "fuzz.h"
 #include "state_file.h"
-#include "store_series_private.h"
 
 static void check_report_line(const char *line) {
     struct damage_report report;

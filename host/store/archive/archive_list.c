@@ -95,12 +95,6 @@ static bool take_name(const char *entry, char name[64]) {
     return file_number(name) != 0;
 }
 
-uint32_t archive_day_number(const char *day) {
-    return (uint32_t)(10000 * strtoul(day, NULL, 10) +
-                      100 * strtoul(day + 5, NULL, 10) +
-                      strtoul(day + 8, NULL, 10));
-}
-
 int archive_list(struct archive_list *list, const char *state,
                  const char *stream, const char *first_day,
                  const char *last_day, struct fault *fault) {

@@ -14,65 +14,6 @@
 #include "expected_files.h"
 #include "file_wal.h"
 
-/* A tail that has the header row will create its file, unless it had one. */
-static bool is_day_missing(const char *path) {
-    struct row_tail tail;
-    bool is_missing;
-
-    if (access(path, F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR)) {
-        return false;
-    }
-    (void)row_tail_peek(&tail, path, &(struct fault){0});
-    is_missing =
-        (!rows_have_head(&tail.rows) || expected_follows_day(tail.path)) &&
-        access(path, F_OK) != 0;
-    row_tail_close(&tail);
-    return is_missing;
-}
-
-static bool lists_day(const struct string_array *names, const char *name) {
-    for (size_t i = 0; i < names->count; i++) {
-        if (strcmp(names->items[i], name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-int day_manifest_missing(const char *state, const char *stream,
-                         uint32_t first_day, uint32_t last_day,
-                         struct string_array *missing) {
-    const char *manifest = STATE_PATH(MANIFEST_OF_DAYS, state, stream);
-    struct string_array names = {0};
-    int result = QRES_OK;
-
-    (void)checked_lines_read(manifest, &names, &(struct fault){0});
-    for (size_t i = 0; i < names.count && result == QRES_OK; i++) {
-        const char *name = names.items[i];
-
-        if (strlen(name) >= ARCHIVE_DAY_SIZE &&
-            archive_day_number(name) >= first_day &&
-            archive_day_number(name) <= last_day &&
-            is_day_missing(
-                STATE_PATH("%s/archive/%s/%s", state, stream, name))) {
-            result = string_array_add(missing, name);
-        }
-    }
-    string_array_free(&names);
-    /* A file that was removed on purpose meanwhile is no longer listed. */
-    if (missing->count != 0) {
-        (void)checked_lines_read(manifest, &names, &(struct fault){0});
-    }
-    for (size_t i = missing->count; i-- > 0;) {
-        if (!lists_day(&names, missing->items[i])) {
-            free(missing->items[i]);
-            ARRAY_REMOVE(missing, i, 1);
-        }
-    }
-    string_array_free(&names);
-    return result;
-}
-
 static int add_present_days(const char *state, const char *stream,
                             struct string_array *names, struct fault *fault) {
     struct archive_list days;
@@ -149,10 +90,10 @@ void day_manifest_settle(const char *path) {
     const char *name = platform_base_name(path);
     struct string_array missing = {0};
 
-    if (stream != NULL && is_day_missing(path) &&
+    if (stream != NULL && day_is_missing(path) &&
         day_manifest_missing(state, stream, archive_day_number(name),
                              archive_day_number(name), &missing) == QRES_OK &&
-        lists_day(&missing, name)) {
+        manifest_lists(&missing, name)) {
         (void)damage_record(
             state,
             damage_report_make(
@@ -180,7 +121,7 @@ int day_manifest_unlink(const char *path) {
     lock = folder_lock(manifest);
     is_listed =
         checked_lines_read(manifest, &names, &(struct fault){0}) != QRES_OK ||
-        lists_day(&names, strrchr(path, '/') + 1);
+        manifest_lists(&names, strrchr(path, '/') + 1);
     if (!is_listed ||
         (day_manifest_missing(state, stream, 0, UINT32_MAX, &missing) ==
              QRES_OK &&

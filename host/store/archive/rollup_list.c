@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "damage_report.h"
 #include "directories.h"
 #include "expected_files.h"
 #include "file_reader.h"

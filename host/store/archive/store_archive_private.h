@@ -10,11 +10,6 @@
 
 struct continuous_list;
 
-/* ==== Day files (archive.c) =============================================== */
-
-/* "2026-12-20" as 20261220. */
-uint32_t archive_day_number(const char *day);
-
 /* ==== Continuous list (continuous_list.c) ================================= */
 
 /* The step of both after state_file_read(). It splits the text into lines. */
@@ -62,10 +57,6 @@ bool stream_owner_parse(struct qres_cell text, struct stream_owner *owner);
 
 /* ==== Day manifest (day_manifest.c) ======================================= */
 
-/* Fills an empty list with the names of the missing files of some days. */
-int day_manifest_missing(const char *state, const char *stream,
-                         uint32_t first_day, uint32_t last_day,
-                         struct string_array *missing);
 /* Updates the manifest for a new STATE/archive/STREAM/FILE, if possible. */
 void day_manifest_add(const char *path);
 

@@ -9,14 +9,8 @@
 #include "series_log.h"
 #include "series_run.h"
 
-struct damage_report;
 struct row_batch;
 struct series_sources;
-
-/* ==== Damage report (damage_report.c) ===================================== */
-
-/* Parses a line of the list, without its checksum. */
-bool damage_report_parse(const char *line, struct damage_report *report);
 
 /* ==== Key table (key_table.c) ============================================= */
 

@@ -1,14 +1,16 @@
 /*
  * damage_report.c: the known damage and losses of a state directory.
  *
- * Module: store/series. Spec: spec/damage.md 4.
+ * Module: file/wal. Spec: spec/damage.md 4.
  */
-#include "store_series_private.h"
+#include "damage_report.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
-#include "damage_report.h"
+#include "fault.h"
 #include "state_file.h"
 
 /* Every query reads the list. A check finds the omitted files again. */
@@ -17,18 +19,24 @@
 const char *const damage_kind_names[DAMAGE_KIND_COUNT] = {"damaged", "missing",
                                                           "lost"};
 
+static uint32_t read_digits(const char *text) {
+    return (uint32_t)strtoul(text, NULL, 10);
+}
+
+uint32_t archive_day_number(const char *date) {
+    return read_digits(date) * 10000 + read_digits(date + 5) * 100 +
+           read_digits(date + 8);
+}
+
 static void find_report_days(struct damage_report *report) {
     const char *name = strrchr(report->file, '/');
-    uint64_t numbers[6];
 
     name = name != NULL && strchr(name, '.') != NULL ? name + 1 : "";
-    segment_name_split(name, 10, numbers);
     if (strspn(name, "0123456789") == 8 && name[8] == '-') {
-        report->first_day = (uint32_t)numbers[0];
-        report->last_day = (uint32_t)numbers[1];
+        report->first_day = read_digits(name);
+        report->last_day = read_digits(name + 9);
     } else if (strspn(name, "0123456789-") == 10 && name[4] == '-') {
-        report->first_day = report->last_day =
-            (uint32_t)(numbers[0] * 10000 + numbers[1] * 100 + numbers[2]);
+        report->first_day = report->last_day = archive_day_number(name);
     }
 }
 

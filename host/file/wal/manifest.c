@@ -1,12 +1,13 @@
 /*
  * manifest.c: the names of the files that a stream should have.
  *
- * Module: store/series. Spec: spec/damage.md 2.
+ * Module: file/wal. Spec: spec/damage.md 2.
  */
 #include "damage_report.h"
 #include "directories.h"
 #include "expected_files.h"
 #include "fault.h"
+#include "file_wal.h"
 #include "state_file.h"
 
 #include <errno.h>
@@ -107,4 +108,65 @@ int manifest_reduce(const char *path, const struct string_array *missing,
         return QRES_OK;
     }
     return checked_lines_write(path, &(struct string_array){0}, true, fault);
+}
+
+/* ---- day files ---------------------------------------------------------- */
+
+/* A tail that has the header row will create its file, unless it had one. */
+bool day_is_missing(const char *path) {
+    struct row_tail tail;
+    bool is_missing;
+
+    if (platform_exists(path) || (errno != ENOENT && errno != ENOTDIR)) {
+        return false;
+    }
+    (void)row_tail_peek(&tail, path, &(struct fault){0});
+    is_missing =
+        (!rows_have_head(&tail.rows) || expected_follows_day(tail.path)) &&
+        !platform_exists(path);
+    row_tail_close(&tail);
+    return is_missing;
+}
+
+bool manifest_lists(const struct string_array *names, const char *name) {
+    for (size_t i = 0; i < names->count; i++) {
+        if (strcmp(names->items[i], name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int day_manifest_missing(const char *state, const char *stream,
+                         uint32_t first_day, uint32_t last_day,
+                         struct string_array *missing) {
+    const char *manifest = STATE_PATH(MANIFEST_OF_DAYS, state, stream);
+    struct string_array names = {0};
+    int result = QRES_OK;
+
+    (void)checked_lines_read(manifest, &names, &(struct fault){0});
+    for (size_t i = 0; i < names.count && result == QRES_OK; i++) {
+        const char *name = names.items[i];
+
+        if (strlen(name) > strlen("2026-12-20") &&
+            archive_day_number(name) >= first_day &&
+            archive_day_number(name) <= last_day &&
+            day_is_missing(
+                STATE_PATH("%s/archive/%s/%s", state, stream, name))) {
+            result = string_array_add(missing, name);
+        }
+    }
+    string_array_free(&names);
+    /* A file that was removed on purpose meanwhile is no longer listed. */
+    if (missing->count != 0) {
+        (void)checked_lines_read(manifest, &names, &(struct fault){0});
+    }
+    for (size_t i = missing->count; i-- > 0;) {
+        if (!manifest_lists(&names, missing->items[i])) {
+            free(missing->items[i]);
+            ARRAY_REMOVE(missing, i, 1);
+        }
+    }
+    string_array_free(&names);
+    return result;
 }

@@ -1,7 +1,7 @@
 /*
  * damage_report.h: damage reports, and manifests that reveal lost files.
  *
- * Module: store/series.
+ * Module: file/wal.
  */
 #ifndef QRES_HOST_DAMAGE_REPORT_H
 #define QRES_HOST_DAMAGE_REPORT_H
@@ -52,12 +52,16 @@ ARRAY_STRUCT(damage_list, struct damage_report);
 typedef void damage_callback(void *context, const struct fault *error,
                              const struct damage_report *loss);
 
+/* The number, such as 20261220, of a date such as 2026-12-20. */
+uint32_t archive_day_number(const char *date);
 /* The days follow from the name of the file. */
 struct damage_report damage_report_make(enum damage_kind kind, const char *file,
                                         const char *reason);
 struct damage_report damage_report_of_missing(const char *file);
 /* Sequences of a stream that are neither stored nor logged. */
 struct damage_report damage_report_of_gap(const char *stream, uint64_t count);
+/* Parses a line of the list, without its checksum. */
+bool damage_report_parse(const char *line, struct damage_report *report);
 
 bool damage_list_has(const struct damage_list *list, enum damage_kind kind,
                      const char *file);
@@ -105,5 +109,12 @@ int manifest_reduce(const char *path, const struct string_array *missing,
 int manifest_find_missed(const char *state, const char *directory,
                          uint32_t first_day, uint32_t last_day,
                          struct damage_list *found);
+bool manifest_lists(const struct string_array *names, const char *name);
+/* Whether a day file is absent, and its tail does not stand in for it. */
+bool day_is_missing(const char *path);
+/* Fills an empty list with the names of the missing files of some days. */
+int day_manifest_missing(const char *state, const char *stream,
+                         uint32_t first_day, uint32_t last_day,
+                         struct string_array *missing);
 
 #endif
