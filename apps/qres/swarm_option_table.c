@@ -17,7 +17,7 @@ static const struct cli_option swarm_option_table[] = {
      "move damaged files to damage/files in the state directory, keep their "
      "readable rows, and rebuild derived files",
      FIELD(repair), KNOWN_BY(CHECK), 0, OPTION_FLAG},
-    {"accept-loss", NULL, NULL, "stop reporting missing files and lost rows",
+    {"accept-loss", NULL, NULL, "repair, and let queries do without lost rows",
      FIELD(accept_loss), KNOWN_BY(CHECK), 0, OPTION_FLAG},
     {"validity", "SPAN", NULL,
      "for renew: time to add after the current expiry, or after now if that "

@@ -82,7 +82,7 @@ static void print_check_summary(const struct state_check *check) {
                           : "keep their readable rows with --repair");
     } else if (count != 0) {
         print_visible(
-            "Restore a backup, or end the reports with --accept-loss.\n");
+            "Restore a backup, or accept the loss with --accept-loss.\n");
     }
 }
 
@@ -107,7 +107,8 @@ static int require_state(const char *state, struct fault *fault) {
 enum exit_code run_check(const struct options *options) {
     char *state = state_folder(options->state);
     struct state_check check = {.state = state,
-                                .repairs = options->repair,
+                                .repairs =
+                                    options->repair || options->accept_loss,
                                 .accepts_loss = options->accept_loss};
     enum exit_code code;
 
@@ -117,7 +118,7 @@ enum exit_code run_check(const struct options *options) {
     /* As the owner, root also finds the files that the service cannot read. */
     if (backup_require_complete(state, &check.fault) == QRES_OK &&
         require_state(state, &check.fault) == QRES_OK &&
-        (!(check.repairs || check.accepts_loss) ||
+        (!check.repairs ||
          backup_forbid_change(state, &check.fault) == QRES_OK) &&
         directory_owner_adopt(state, &check.fault) == QRES_OK) {
         (void)state_check_run(&check);

@@ -36,7 +36,6 @@ struct query_output {
     struct fault fault;
     char *state; /* for InfluxQL, as is the next */
     bool is_change;
-    int damage_result; /* of a file that InfluxQL skipped */
 };
 
 static int write_rows(void *context, const void *bytes, size_t size) {
@@ -44,13 +43,6 @@ static int write_rows(void *context, const void *bytes, size_t size) {
 
     return visible_rows_write(&output->visible, &output->to, bytes, size,
                               &output->fault);
-}
-
-/* A damaged day is reported and does not hold the others back. */
-static bool on_damage(void *context, const struct qres_error *error) {
-    (void)context;
-    say("%s", error->text);
-    return true;
 }
 
 static void say_counts(const struct archive_query *query,
@@ -186,7 +178,6 @@ static enum exit_code print_table(struct archive_query *query,
 static enum exit_code query_stream(const struct options *options,
                                    const char *state) {
     struct query_output output = {.to = {.fd = -1}};
-    struct damage_list losses = {0};
     const struct query_request request = {
         .state = state,
         .stream = options->operands[0],
@@ -200,8 +191,6 @@ static enum exit_code query_stream(const struct options *options,
         .prefix = "--",
         .form = choice_of_form(options),
         .write = write_rows,
-        .on_damage = on_damage,
-        .losses = &losses,
         .context = &output};
     struct archive_query *query = NULL;
     const char *parameter = NULL;
@@ -214,11 +203,6 @@ static enum exit_code query_stream(const struct options *options,
         (void)fault_set(&fault, result,
                         "no such stream; `qres query` lists the streams");
     }
-    for (size_t i = 0; i < losses.count; i++) {
-        say("warning: " DAMAGE_WARNING, losses.items[i].file,
-            losses.items[i].reason);
-    }
-    ARRAY_FREE(&losses);
     code = result == QRES_OK ? print_table(query, &output, options)
                              : fault_say(&fault, request.stream);
     archive_query_close(query);
@@ -265,15 +249,6 @@ static int become_state_owner(void *context, struct fault *fault) {
     return release_guard_admit_command(output->state, fault);
 }
 
-static void on_skipped_damage(void *context, const struct fault *error,
-                              const struct damage_report *loss) {
-    struct query_output *output = context;
-
-    if (loss == NULL) {
-        output->damage_result = error->result;
-    }
-}
-
 static enum exit_code query_influxql(const struct options *options,
                                      char *state) {
     struct query_output output = {.to = {.fd = -1}, .state = state};
@@ -292,8 +267,6 @@ static enum exit_code query_influxql(const struct options *options,
         .before_change = become_state_owner,
         .log_change = change_notes_add,
         .origin = origin,
-        .on_damage = on_skipped_damage,
-        .damage_context = &output,
         .context = &output};
     struct fault fault = {0};
 
@@ -310,9 +283,7 @@ static enum exit_code query_influxql(const struct options *options,
     if (fault.result != QRES_OK && output.fault.result == QRES_OK) {
         say("--influxql: %s", fault.reason);
     }
-    return close_output(&output, options,
-                        fault.result != QRES_OK ? fault.result
-                                                : output.damage_result);
+    return close_output(&output, options, fault.result);
 }
 
 enum exit_code run_query(const struct options *options) {

@@ -289,8 +289,7 @@ struct hourly_series {
     bool has_zone;        /* otherwise times are those of an unknown clock */
     bool has_negative;    /* in any row that was read */
     uint64_t rows;
-    uint64_t skipped_rows;  /* without a usable number or timestamp */
-    unsigned damaged_files; /* of a stream; their readable rows are used */
+    uint64_t skipped_rows; /* without a usable number or timestamp */
 };
 
 /*

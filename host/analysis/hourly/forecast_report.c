@@ -145,12 +145,6 @@ static void add_warnings(struct forecast_report *report, int64_t now_s) {
                  "number in this column, or no valid timestamp.",
                  series->skipped_rows, series->rows);
     }
-    if (series->damaged_files != 0) {
-        add_note(report,
-                 "Rows are missing from %u unreadable file%s of this stream; "
-                 "check the archive with `qres verify`.",
-                 series->damaged_files, series->damaged_files == 1 ? "" : "s");
-    }
 }
 
 /* ---- the forecast ------------------------------------------------------- */

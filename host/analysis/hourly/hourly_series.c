@@ -12,6 +12,7 @@
 
 #include "number_table.h"
 #include "open_file.h"
+#include "series_losses.h"
 #include "series_scan.h"
 #include "series_store.h"
 
@@ -215,7 +216,7 @@ static int add_days(struct hourly_reader *reader, const char *stream,
     char first[ARCHIVE_DAY_SIZE] = "0000-00-00";
     char tomorrow[ARCHIVE_DAY_SIZE];
     struct archive_list files;
-    struct fault damage = {0};
+    struct fault refusal = {0};
     int result;
 
     archive_day_of(request->now_s + DAY_S, tomorrow);
@@ -229,9 +230,12 @@ static int add_days(struct hourly_reader *reader, const char *stream,
         }
         result = add_file(reader, files.paths[i], &failure);
         /* Not found: the file has no rows yet, or retention deleted it. */
-        if (result != QRES_OK && result != QRES_E_FOUND) {
-            reader->series->damaged_files += result != QRES_E_ARG;
-            damage = failure;
+        if (result == QRES_E_ARG) {
+            refusal = failure;
+        } else if (result != QRES_OK && result != QRES_E_FOUND) {
+            (void)fault_set(fault, result, "%s%s: %s", stream,
+                            strrchr(files.paths[i], '/'), failure.reason);
+            break;
         }
         if (reader->last_hour >= BIN_COUNT + 24) {
             archive_day_of((reader->last_hour - BIN_COUNT) * HOUR_S - DAY_S,
@@ -239,17 +243,10 @@ static int add_days(struct hourly_reader *reader, const char *stream,
         }
     }
     archive_list_free(&files);
-    if (reader->last_hour < 0 && damage.result != QRES_OK) {
-        *fault = damage;
-        return damage.result;
+    if (reader->last_hour < 0 && refusal.result != QRES_OK) {
+        (void)fault_set(fault, refusal.result, "%s", refusal.reason);
     }
-    return QRES_OK;
-}
-
-static bool count_damaged_file(void *context, const char *reason) {
-    (void)reason;
-    ((struct hourly_series *)context)->damaged_files++;
-    return true;
+    return fault->result;
 }
 
 /* An empty name becomes that of the first series with a number. */
@@ -283,8 +280,7 @@ static void add_series_row(struct hourly_reader *reader,
 static int scan_recent_rows(struct hourly_reader *reader, const char *stream,
                             struct fault *fault) {
     const char *state = reader->request->state;
-    struct series_filter filter = {.on_damage = count_damaged_file,
-                                   .context = reader->series};
+    struct series_filter filter = {0};
     int64_t end_s = reader->request->now_s + DAY_S;
     const struct series_row *row;
     struct series_scan *scan;
@@ -344,7 +340,17 @@ static int add_stream(struct hourly_reader *reader, struct fault *fault) {
                      ? add_days(reader, stream, fault)
                      : fault_set(fault, QRES_E_FOUND, "no such stream");
 
-    return result == QRES_OK ? add_series(reader, stream, fault) : result;
+    if (result == QRES_OK) {
+        result = add_series(reader, stream, fault);
+    }
+    if (result != QRES_OK) {
+        (void)fault_code(fault, result);
+        return damage_explain(fault);
+    }
+    return series_losses_refuse(
+        reader->request->state, stream,
+        (struct ns_range){(reader->last_hour - BIN_COUNT) * HOUR_NS, INT64_MAX},
+        fault);
 }
 
 #endif

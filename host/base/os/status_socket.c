@@ -14,6 +14,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base_platform.h"
+
 /* Keeps errno. */
 static void close_quietly(int fd) {
     int error = errno;
@@ -97,7 +99,6 @@ char *status_socket_check_path(const char *path) {
 }
 
 int status_socket_write_failure(const char *path, const char *reason) {
-    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     int fd;
 
     (void)unlink(path);
@@ -105,7 +106,7 @@ int status_socket_write_failure(const char *path, const char *reason) {
     if (fd >= 0) {
         /* On a full disk the lock alone still shows that the recorder runs. */
         (void)dprintf(fd, "%s", reason);
-        (void)fcntl(fd, F_SETLK, &lock);
+        (void)platform_lock(fd, PLATFORM_LOCK_TRY_RECORD);
     }
     return fd;
 }

@@ -329,6 +329,7 @@ void platform_hint_huge_pages(void *buffer, size_t size) {
  * that belong to the descriptor and conflict with the traditional ones.
  */
 static int lock_far_byte(int fd, enum platform_lock kind) {
+    bool waits = kind == PLATFORM_LOCK_WAIT;
     struct flock byte = {.l_type = F_WRLCK,
                          .l_whence = SEEK_SET,
                          .l_start = ((off_t)1 << 62) +
@@ -336,13 +337,13 @@ static int lock_far_byte(int fd, enum platform_lock kind) {
                          .l_len = 1};
 
 #if defined(F_OFD_SETLK)
-    int result = fcntl(fd, F_OFD_SETLK, &byte);
+    int result = fcntl(fd, waits ? F_OFD_SETLKW : F_OFD_SETLK, &byte);
 
     if (result == 0 || errno != EINVAL) {
         return result;
     }
 #endif
-    return fcntl(fd, F_SETLK, &byte);
+    return fcntl(fd, waits ? F_SETLKW : F_SETLK, &byte);
 }
 
 /*
@@ -350,39 +351,41 @@ static int lock_far_byte(int fd, enum platform_lock kind) {
  * Elsewhere only flock itself excludes release 0.7. The probe is a shared lock,
  * which disturbs no reader. Returns 1, 0, or -1 if the lock is taken.
  */
-static int probe_flock(int fd) {
+static int probe_flock(int fd, int flags) {
 #if defined(__linux__)
     struct flock first = {.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_len = 1};
     bool is_byte_lock;
 
-    if (flock(fd, LOCK_SH | LOCK_NB) != 0) {
-        return errno == EAGAIN || errno == EACCES ? -1 : 0;
+    if (flock(fd, LOCK_SH | flags) != 0) {
+        return errno == EAGAIN || errno == EACCES || errno == EINTR ? -1 : 0;
     }
     is_byte_lock = fcntl(fd, F_GETLK, &first) == 0 && first.l_type != F_UNLCK;
     (void)flock(fd, LOCK_UN);
     return is_byte_lock && (fcntl(fd, F_GETFL) & O_ACCMODE) != O_RDONLY;
 #else
-    (void)fd;
+    (void)fd, (void)flags;
     return 0;
 #endif
 }
 
-int platform_lock(int fd, enum platform_lock kind) {
-    int operation = (kind == PLATFORM_LOCK_TRY_SHARED ? LOCK_SH : LOCK_EX) |
-                    (kind == PLATFORM_LOCK_WAIT ? 0 : LOCK_NB);
-    int probe = kind == PLATFORM_LOCK_TRY ? probe_flock(fd) : 0;
+static int attempt_lock(int fd, enum platform_lock kind) {
+    int flags = kind == PLATFORM_LOCK_WAIT ? 0 : LOCK_NB;
+    int probe;
 
+    if (kind == PLATFORM_LOCK_TRY_SHARED) {
+        return flock(fd, LOCK_SH | flags);
+    }
+    probe = kind == PLATFORM_LOCK_TRY_RECORD ? 1 : probe_flock(fd, flags);
     if (probe < 0) {
-        return fail_with(EAGAIN);
+        return -1;
     }
-    if (probe > 0 || kind == PLATFORM_LOCK_TRY_RECORD) {
-        return lock_far_byte(fd, kind) == 0
-                   ? 0
-                   : fail_with(errno == EACCES ? EAGAIN : errno);
-    }
-    while (flock(fd, operation) != 0) {
+    return probe > 0 ? lock_far_byte(fd, kind) : flock(fd, LOCK_EX | flags);
+}
+
+int platform_lock(int fd, enum platform_lock kind) {
+    while (attempt_lock(fd, kind) != 0) {
         if (errno != EINTR) {
-            return -1;
+            return fail_with(errno == EACCES ? EAGAIN : errno);
         }
     }
     return 0;

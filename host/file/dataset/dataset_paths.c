@@ -14,6 +14,7 @@
 #include "file_wal.h"
 #include "lake_log.h"
 #include "output_name.h"
+#include "state_file.h"
 
 #define PATTERN_SIZE  8192
 #define SERIES_REMEDY "read the stream with `qres query` or qres.read_dask"
@@ -514,6 +515,32 @@ static int refuse_empty_listing(const struct path_lister *lister,
                      dataset_last_name(path), dataset_skipped_remedy(path));
 }
 
+/* Checks each directory of the files from `first` on. */
+static int check_streams(const struct path_lister *lister, const char *place,
+                         size_t first) {
+    struct qres_dataset *dataset = lister->dataset;
+    const char *pattern =
+        lister->origin == DATASET_PATTERN ? dataset_last_name(place) : "";
+    char checked[STATE_PATH_SIZE] = "?";
+
+    if (first == dataset->files.count && !lister->has_series) {
+        return dataset_check_stream(dataset, STATE_PATH("%s/", place), pattern,
+                                    lister->fault);
+    }
+    for (size_t i = first; i < dataset->files.count; i++) {
+        const char *path = dataset->files.items[i].path;
+        const char *directory =
+            STATE_PATH("%.*s", (int)(dataset_last_name(path) - path), path);
+
+        if (strcmp(directory, checked) != 0) {
+            RETURN_IF_ERROR(dataset_check_stream(
+                dataset, state_path(checked, "%s", directory), pattern,
+                lister->fault));
+        }
+    }
+    return QRES_OK;
+}
+
 static int add_listing(struct path_lister *lister, const char *place,
                        uint64_t *next) {
     const struct qres_input *input = &lister->plan->inputs[*next];
@@ -538,6 +565,7 @@ static int add_listing(struct path_lister *lister, const char *place,
     if (dataset->files.count != first) {
         RETURN_IF_ERROR(select_files(lister, place, first));
     }
+    RETURN_IF_ERROR(check_streams(lister, place, first));
     /* A caller that unpacks an archive lists the unread members afterwards. */
     if (dataset->files.count != first ||
         (input->listed_in != NULL && first != 0 &&

@@ -163,6 +163,15 @@ static inline bool dataset_is_local(const struct qres_input *input) {
     return input->bytes == NULL && input->read == NULL;
 }
 
+/* ---- dataset_streams.c -------------------------------------------------- */
+
+/*
+ * Reports a recorder's stream as incomplete if rows are lost. `directory` is
+ * empty or ends in '/', and `pattern` selects names in it or is empty.
+ */
+int dataset_check_stream(struct qres_dataset *dataset, const char *directory,
+                         const char *pattern, struct fault *fault);
+
 /* ---- dataset_contents.c ------------------------------------------------- */
 
 /*

@@ -92,6 +92,68 @@ bool damage_report_parse(const char *line, struct damage_report *report) {
     return false;
 }
 
+bool damage_report_of_error(const struct fault *error,
+                            struct damage_report *report) {
+    const char *text = error->reason;
+    const char *log = strstr(text, " log wal/");
+    const char *end = strstr(text, ": ");
+    const char *name =
+        end != NULL ? STATE_PATH("%.*s", (int)(end - text), text) : "";
+
+    if (!fault_is_outside(error->result) || error->result == QRES_E_IO ||
+        error->result == QRES_E_FOUND || error->result == QRES_E_VERSION) {
+        return false;
+    }
+    if (log != NULL) {
+        log += strlen(" log ");
+        *report = damage_report_make(
+            DAMAGE_LOST, STATE_PATH("%.*s", (int)strcspn(log, " "), log), text);
+        return true;
+    }
+    if (strchr(name, '/') == NULL) {
+        return false;
+    }
+    /* Readers name a rollup with its directory, and others by their stream. */
+    if (strstr(name, ".rollup") == NULL) {
+        name = STATE_PATH("archive/%s", name);
+    }
+    *report = damage_report_make(DAMAGE_UNREADABLE, name, end + 2);
+    return report->first_day != 0;
+}
+
+static const char *print_report_day(char out[STATE_PATH_SIZE], uint32_t day) {
+    return state_path(out, "%04" PRIu32 "-%02" PRIu32 "-%02" PRIu32,
+                      day / 10000, day / 100 % 100, day % 100);
+}
+
+int damage_report_fail(const struct damage_report *report,
+                       struct fault *fault) {
+    char first[STATE_PATH_SIZE] = "unknown times";
+    char last[STATE_PATH_SIZE] = "";
+
+    if (report->first_day != 0) {
+        (void)print_report_day(first, report->first_day);
+    }
+    if (report->first_day != 0 && report->last_day != report->first_day) {
+        (void)print_report_day(last, report->last_day);
+    }
+    return fault_set(fault, QRES_E_GAP,
+                     "%.97s: rows of %s%s%s are %s; restore a backup, or run "
+                     "`qres check --accept-loss`",
+                     report->file, first, last[0] != '\0' ? " to " : "", last,
+                     damage_kind_names[report->kind]);
+}
+
+int damage_explain(struct fault *error) {
+    struct damage_report report;
+
+    if (damage_report_of_error(error, &report)) {
+        *error = (struct fault){0};
+        (void)damage_report_fail(&report, error);
+    }
+    return error->result;
+}
+
 /* ---- the list ----------------------------------------------------------- */
 
 bool damage_list_has(const struct damage_list *list, enum damage_kind kind,
@@ -214,29 +276,12 @@ int damage_record(const char *state, struct damage_report report,
                               &(struct damage_list){0}, fault);
 }
 
-void damage_record_error(const char *state, int result, const char *text) {
-    const char *prefix = STATE_PATH("%s/archive/", state);
-    const char *log = strstr(text, " log wal/");
-    const char *name = strncmp(text, prefix, strlen(prefix)) == 0
-                           ? text + strlen(prefix)
-                           : text;
-    const char *end = strstr(name, ": ");
-    char file[STATE_PATH_SIZE];
+void damage_record_error(const char *state, const struct fault *error) {
+    struct damage_report report;
 
-    if (!fault_is_outside(result) || result == QRES_E_FOUND) {
-        return;
-    }
-    if (log != NULL) {
-        log += strlen(" log ");
-        (void)state_path(file, "%.*s", (int)strcspn(log, " "), log);
-        (void)damage_record(state, damage_report_make(DAMAGE_LOST, file, text),
-                            &(struct fault){0});
-    } else if (end != NULL) {
-        (void)state_path(file, "archive/%.*s", (int)(end - name), name);
-        if (platform_exists(STATE_PATH("%s/%s", state, file))) {
-            (void)damage_record(
-                state, damage_report_make(DAMAGE_UNREADABLE, file, end + 2),
-                &(struct fault){0});
-        }
+    if (damage_report_of_error(error, &report) &&
+        (report.kind == DAMAGE_LOST ||
+         platform_exists(STATE_PATH("%s/%s", state, report.file)))) {
+        (void)damage_record(state, report, &(struct fault){0});
     }
 }

@@ -23,8 +23,6 @@ struct fault;
 
 #define DAMAGE_REPORTS_FILE "damage/reports"
 #define DAMAGE_LAST_DAY     99991231
-/* In the answer to a query, with a file and a reason. */
-#define DAMAGE_WARNING "the result may be incomplete: %s: %s; run `qres check`"
 
 enum damage_kind {
     DAMAGE_UNREADABLE, /* these two end when the file is restored */
@@ -46,12 +44,6 @@ struct damage_report {
 
 ARRAY_STRUCT(damage_list, struct damage_report);
 
-/*
- * Gets either the error of a skipped part, or a missing file or earlier loss.
- */
-typedef void damage_callback(void *context, const struct fault *error,
-                             const struct damage_report *loss);
-
 /* The number, such as 20261220, of a date such as 2026-12-20. */
 uint32_t archive_day_number(const char *date);
 /* The days follow from the name of the file. */
@@ -62,6 +54,16 @@ struct damage_report damage_report_of_missing(const char *file);
 struct damage_report damage_report_of_gap(const char *stream, uint64_t count);
 /* Parses a line of the list, without its checksum. */
 bool damage_report_parse(const char *line, struct damage_report *report);
+/*
+ * Finds the data file that the error of a reader begins with, or the log that
+ * it names. False if there is none, or if the cause is not its content.
+ */
+bool damage_report_of_error(const struct fault *error,
+                            struct damage_report *report);
+/* Fails a read with QRES_E_GAP, and names the file, its days and the remedy. */
+int damage_report_fail(const struct damage_report *report, struct fault *fault);
+/* Rewrites the error of a reader like that, if it is damage. */
+int damage_explain(struct fault *error);
 
 bool damage_list_has(const struct damage_list *list, enum damage_kind kind,
                      const char *file);
@@ -76,11 +78,8 @@ int damage_list_update(const char *state, const struct damage_list *found,
                        const struct damage_list *ended, struct fault *fault);
 int damage_record(const char *state, struct damage_report report,
                   struct fault *fault);
-/*
- * Records the error of a reader, if possible and if it names a log or begins
- * with a path below STATE/archive.
- */
-void damage_record_error(const char *state, int result, const char *text);
+/* Records the error of a reader, if possible and if it is damage. */
+void damage_record_error(const char *state, const struct fault *error);
 
 /* ==== Manifest (manifest.c) =============================================== */
 
@@ -116,5 +115,23 @@ bool day_is_missing(const char *path);
 int day_manifest_missing(const char *state, const char *stream,
                          uint32_t first_day, uint32_t last_day,
                          struct string_array *missing);
+
+/* ==== Stream losses (manifest.c) ========================================== */
+
+/* A stream, and the days that a reader needs. Spec: spec/damage.md 5. */
+struct loss_search {
+    const char *state;
+    const char *stream;
+    uint32_t first_day;
+    uint32_t last_day;
+    bool needs_rollups; /* those of expired rows */
+};
+
+/* Appends its missing day files. */
+int day_manifest_report(const struct loss_search *search,
+                        struct damage_list *found);
+/* Appends its missing files, except segments, and its unaccepted losses. */
+int stream_losses_list(const struct loss_search *search,
+                       struct damage_list *found);
 
 #endif

@@ -170,3 +170,62 @@ int day_manifest_missing(const char *state, const char *stream,
     string_array_free(&names);
     return result;
 }
+
+int day_manifest_report(const struct loss_search *search,
+                        struct damage_list *found) {
+    struct string_array days = {0};
+    int result =
+        day_manifest_missing(search->state, search->stream, search->first_day,
+                             search->last_day, &days);
+
+    for (size_t i = 0; i < days.count && result == QRES_OK; i++) {
+        result = ARRAY_PUSH(
+            found, damage_report_of_missing(STATE_PATH(
+                       "archive/%s/%s", search->stream, days.items[i])));
+    }
+    string_array_free(&days);
+    return result;
+}
+
+/* ---- stream losses ------------------------------------------------------ */
+
+static bool is_at_or_below(const char *file, const char *directory) {
+    size_t size = strlen(directory);
+
+    return strncmp(file, directory, size) == 0 &&
+           (file[size] == '/' || file[size] == '\0');
+}
+
+int stream_losses_list(const struct loss_search *search,
+                       struct damage_list *found) {
+    /* A log, or an unreadable report, can concern any stream. */
+    const char *const places[] = {"wal", DAMAGE_REPORTS_FILE,
+                                  STATE_PATH("archive/%s", search->stream),
+                                  STATE_PATH("deletes/%s", search->stream),
+                                  STATE_PATH("rollups/%s", search->stream)};
+    size_t count = sizeof places / sizeof *places - !search->needs_rollups;
+    struct damage_list all = {0};
+    int result = day_manifest_report(search, found);
+
+    for (size_t i = 0; i < count; i++) {
+        (void)manifest_find_missed(search->state, places[i], search->first_day,
+                                   search->last_day, found);
+    }
+    /* A witness becomes a report, so the reports are read last. */
+    (void)damage_list_read(&all, search->state, &(struct fault){0});
+    for (size_t i = 0; i < all.count && result == QRES_OK; i++) {
+        const struct damage_report *report = &all.items[i];
+        bool is_concerned = false;
+
+        for (size_t k = 0; k < count; k++) {
+            is_concerned |= is_at_or_below(report->file, places[k]);
+        }
+        if (is_concerned && report->kind == DAMAGE_LOST &&
+            report->last_day >= search->first_day &&
+            report->first_day <= search->last_day) {
+            result = ARRAY_PUSH(found, *report);
+        }
+    }
+    ARRAY_FREE(&all);
+    return result;
+}

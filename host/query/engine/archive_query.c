@@ -123,34 +123,6 @@ static int find_range(struct archive_query *query, const char **parameter) {
 
 /* ---- the query ---------------------------------------------------------- */
 
-static void on_export_damage(void *context, const struct fault *damage,
-                             const struct damage_report *loss) {
-    struct archive_query *query = context;
-    const struct query_request *request = &query->request;
-    struct qres_error error = {0};
-
-    if (loss != NULL) {
-        if (request->losses != NULL) {
-            (void)fault_code(&query->control.fault,
-                             ARRAY_PUSH(request->losses, *loss));
-        }
-        return;
-    }
-    error.code = damage->result;
-    (void)snprintf(error.text, sizeof error.text, "%s%s", damage->reason,
-                   damage->has_offset ? fault_remedy(damage, FAULT_SEE_MANUAL,
-                                                     FAULT_SEE_MANUAL)
-                                      : "");
-    if (query->damage_result == QRES_OK) {
-        query->damage_result = error.code;
-    }
-    /* The caller may react differently once it has received rows. */
-    if (query_writer_flush(&query->writer) == QRES_OK &&
-        !request->on_damage(request->context, &error)) {
-        query->control.fault = *damage;
-    }
-}
-
 static int open_part(struct archive_query *query, size_t index) {
     const struct snapshot_request request = {
         .state = query->request.state,
@@ -215,7 +187,7 @@ static int return_fault(const struct archive_query *query, int result,
 int archive_query_open(struct archive_query **query,
                        const struct query_request *request,
                        const char **parameter, struct fault *fault) {
-    QRES_ASSERT(request->write != NULL && request->on_damage != NULL);
+    QRES_ASSERT(request->write != NULL);
     QRES_ASSERT(request->from == NULL || request->last_s == 0);
     (void)row_delivery_sync(request->state, &(struct fault){0});
     *query = malloc(sizeof **query);
@@ -226,7 +198,7 @@ int archive_query_open(struct archive_query **query,
         .request = *request,
         .measurement_column = QUERY_NO_COLUMN,
         .last_series_ns = INT64_MIN,
-        .control = {.on_damage = on_export_damage, .context = *query},
+        .control.records_damage = request->records_damage,
         .writer = {.columns = &(*query)->columns,
                    .form = request->form,
                    .escapes_formulas = request->escapes_formulas,
@@ -246,8 +218,7 @@ int archive_query_run(struct archive_query *query, struct query_counts *counts,
         result = stream_snapshot_read_originals(query->snapshots,
                                                 query->parts.count, &rows);
     }
-    if (result == QRES_OK && query->has_columns &&
-        (query->damage_result == QRES_OK || writer->row_count != 0)) {
+    if (result == QRES_OK && query->has_columns) {
         result = query_writer_finish(writer);
     }
     *counts = (struct query_counts){writer->row_count, 0};
@@ -256,8 +227,7 @@ int archive_query_run(struct archive_query *query, struct query_counts *counts,
             counts->timeless_rows += query->snapshots[i].plans[k].timeless_rows;
         }
     }
-    return result != QRES_OK ? return_fault(query, result, fault)
-                             : query->damage_result;
+    return result != QRES_OK ? return_fault(query, result, fault) : QRES_OK;
 }
 
 bool archive_query_latest(const struct archive_query *query, char *out,

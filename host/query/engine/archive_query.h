@@ -13,7 +13,6 @@
 #include "meaning.h"
 #include "qres-files.h"
 
-struct damage_list;
 struct fault;
 
 /* ==== Archive query (archive_query.c) ===================================== */
@@ -43,11 +42,8 @@ struct query_request {
     const char *prefix;    /* of the parameters in messages: "--" or "" */
     /* Receives the output. Anything but 0 ends the query. */
     int (*write)(void *context, const void *bytes, size_t size);
-    /* A file cannot be read. Returns whether to read the others. */
-    bool (*on_damage)(void *context, const struct qres_error *error);
     void *context;
-    /* Opening appends the missing files and losses in the range; or NULL. */
-    struct damage_list *losses;
+    bool records_damage; /* that it meets, in the reports of `state` */
 };
 
 struct query_counts {
@@ -64,7 +60,7 @@ struct archive_query;
 /*
  * Finds the rows and the columns. Returns 0, QRES_E_FOUND if there is no such
  * stream, QRES_E_ARG with the name of the invalid `parameter`, such as "from",
- * or another error. Close the query in any case.
+ * QRES_E_GAP if rows are lost, or another error. Close the query in any case.
  */
 int archive_query_open(struct archive_query **query,
                        const struct query_request *request,
@@ -73,8 +69,8 @@ int archive_query_open(struct archive_query **query,
  * Writes the table, once. Rows of equal time are in the order of their day
  * files, followed by series rows in the order of arrival.
  *
- * Returns 0, an error in `fault`, which may be that of `write`, or else the
- * first error that `on_damage` received.
+ * Returns 0 or an error in `fault`, which may be that of `write`. Damage can
+ * end the query after some of its rows.
  */
 int archive_query_run(struct archive_query *query, struct query_counts *counts,
                       struct fault *fault);

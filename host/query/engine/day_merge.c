@@ -39,7 +39,7 @@ static int plan_next_day(const struct day_merge *merge,
     if (is_wanted) {
         *plan = (struct day_plan){
             .file = {.path = file->path, .zone = cursor->snapshot->zone},
-            .range = {{times.first, true}, {ns_add(times.last, 1), true}},
+            .range = query_range_of(times),
             .is_tight = file->rollup.path != NULL,
             .rest_floor_ns = plan->rest_floor_ns};
         day_plan_make(plan);

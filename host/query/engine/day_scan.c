@@ -276,7 +276,10 @@ int day_scan(const char *path, const struct time_zone *zone,
         (void)report_day_damage(&file, &damage);
     }
     if (result == QRES_OK) {
-        result = query_control_skip(request->control, &damage);
+        const struct query_range range =
+            query_range_of(time_ranges_span(times));
+
+        result = query_check_error(request->control, &damage, zone, &range);
     }
     close_day(&day);
     day_file_free(&file);
@@ -406,6 +409,13 @@ static int pass_planned_rows(struct day_plan *plan, struct scanned_day *day,
     return QRES_OK;
 }
 
+int day_plan_check(const struct day_plan *plan, struct query_control *control) {
+    struct fault damage = {0};
+
+    (void)report_day_damage(&plan->file, &damage);
+    return query_check_error(control, &damage, plan->file.zone, &plan->range);
+}
+
 /* Compaction may have changed the row groups since the plan was made. */
 int day_plan_step(struct day_plan *plan, struct scanned_day **day,
                   struct original_row source,
@@ -426,6 +436,8 @@ int day_plan_step(struct day_plan *plan, struct scanned_day **day,
            day_reader_group(reader)) {
         RETURN_IF_ERROR(pass_planned_rows(plan, *day, source, request->sink));
     }
+    /* The sorter must not pass on the rows around a skipped row group. */
+    RETURN_IF_ERROR(day_plan_check(plan, request->control));
     return query_control_check(request->control);
 }
 
@@ -445,10 +457,9 @@ int day_plan_end(struct day_plan *plan, struct scanned_day **day,
     (void)(plan->file.is_open || request->sink->put_original != NULL
                ? report_day_damage(&plan->file, &damage)
                : report_unopened_day(&plan->file, &damage));
-    damage.has_offset = plan->file.damage.has_offset;
-    damage.offset = plan->file.damage.offset;
     day_file_close(&plan->file);
-    return query_control_skip(request->control, &damage);
+    return query_check_error(request->control, &damage, plan->file.zone,
+                             &plan->range);
 }
 
 void day_plan_free(struct day_plan *plan) {

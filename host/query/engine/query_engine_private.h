@@ -7,6 +7,7 @@
 #define QRES_HOST_QUERY_ENGINE_PRIVATE_H
 
 #include "day_files.h"
+#include "damage_report.h"
 #include "day_reader.h"
 #include "hour_rollup.h"
 #include "row_queue.h"
@@ -318,7 +319,6 @@ struct archive_query {
     uint32_t measurement_column; /* or QUERY_NO_COLUMN */
     int64_t last_series_ns;      /* INT64_MIN: there are none */
     struct series_log log;       /* if there are several parts */
-    int damage_result;           /* the first that was reported */
 
     struct query_writer writer;
     ARRAY(struct query_cell) cells; /* of one row */
@@ -351,11 +351,27 @@ int query_conditions_match(struct archive_query *query, bool *is_match);
 int day_delete(const char *state, const char *stream, struct ns_range range,
                bool *has_deleted, struct fault *fault);
 
-/* ==== Row sink (row_sink.c) =============================================== */
+/* ==== Query losses (query_losses.c) ======================================= */
 
-/* Returns 0 if the query continues after this result of reading a file. */
-int query_control_skip(struct query_control *control,
-                       const struct fault *error);
+/*
+ * Both fail the query, unless the damage cannot have rows in the range.
+ * `zone` is that of the stream. It and the range may be NULL, and an `error`
+ * may be QRES_OK.
+ */
+int query_check_loss(struct query_control *control,
+                     const struct damage_report *loss,
+                     const struct time_zone *zone,
+                     const struct query_range *range);
+int query_check_error(struct query_control *control, const struct fault *error,
+                      const struct time_zone *zone,
+                      const struct query_range *range);
+
+static inline struct query_range query_range_of(struct ns_range times) {
+    return (struct query_range){{times.first, true},
+                                {ns_add(times.last, 1), true}};
+}
+
+/* ==== Row sink (row_sink.c) =============================================== */
 
 /* Passes on the rows that have a value. `values` is scratch for one row. */
 int row_request_put_run(const struct row_request *request,
@@ -426,6 +442,8 @@ int day_plan_step(struct day_plan *plan, struct scanned_day **day,
 /* Closes the file and `*day`. Reports any damage, unless `request` is NULL. */
 int day_plan_end(struct day_plan *plan, struct scanned_day **day,
                  const struct row_request *request);
+/* As query_check_error(), for the damage that its file has shown so far. */
+int day_plan_check(const struct day_plan *plan, struct query_control *control);
 void day_plan_free(struct day_plan *plan);
 
 /* ==== Day merge (day_merge.c) ============================================= */

@@ -14,20 +14,6 @@ void query_control_start(struct query_control *control, unsigned timeout_s) {
                                       .start_ms = (int64_t)monotonic_ms()};
 }
 
-int query_control_skip(struct query_control *control,
-                       const struct fault *error) {
-    if (error->result == QRES_OK) {
-        return QRES_OK;
-    }
-    if (control->on_damage == NULL || !fault_is_outside(error->result) ||
-        error->result == QRES_E_FOUND) {
-        return fault_set(&control->fault, error->result, "%s", error->reason);
-    }
-    (void)fault_set(&control->damage, error->result, "%s", error->reason);
-    control->on_damage(control->context, error, NULL);
-    return control->fault.result;
-}
-
 int query_control_check(struct query_control *control) {
     if (control->timeout_s == 0 || (int64_t)monotonic_ms() - control->start_ms <
                                        INT64_C(1000) * control->timeout_s) {

@@ -11,7 +11,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "damage_report.h"
+#include "fault.h"
 #include "row_queue.h"
 #include "store_row.h"
 
@@ -94,11 +94,10 @@ enum read_order {
 /* What all stages of a query share. */
 struct query_control {
     struct fault fault;
-    struct fault damage;        /* the first reason why a read was incomplete */
-    damage_callback *on_damage; /* NULL: an unreadable part is an error */
-    void *context;
-    unsigned timeout_s; /* 0: no limit */
-    uint64_t spill_max; /* bytes of rows that a sorter holds; 0: no limit */
+    const char *state; /* of the last snapshot; NULL: errors stay as they are */
+    bool records_damage; /* in the reports of that directory */
+    unsigned timeout_s;  /* 0: no limit */
+    uint64_t spill_max;  /* bytes of rows that a sorter holds; 0: no limit */
     int64_t start_ms;
     unsigned step_count;
 };

@@ -70,7 +70,8 @@ static bool skip_damage(void *context, struct segment_reader *reader,
     (void)reader;
     (void)row_count;
     if (request->damage == NULL) {
-        return query_control_skip(request->control, damage) == QRES_OK;
+        return query_check_error(request->control, damage, NULL, NULL) ==
+               QRES_OK;
     }
     (void)fault_set(request->damage, damage->result, "%s", damage->reason);
     return true;

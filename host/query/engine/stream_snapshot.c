@@ -7,9 +7,9 @@
 
 #include "analysis_hourly.h"
 #include "row_time.h"
+#include "series_losses.h"
 #include "series_scan.h"
 #include "series_store.h"
-#include "stream_catalog.h"
 #include "stream_snapshot.h"
 
 /* Reading a rollup takes about as long as reading so many rows per hour. */
@@ -79,6 +79,16 @@ int stream_snapshot_open_rollups(struct stream_snapshot *snapshot,
     return QRES_OK;
 }
 
+/* Damage fails only the reads whose range it touches. */
+static int note_unreadable(struct snapshot_opening *opening,
+                           const struct fault *error) {
+    struct damage_report report;
+
+    return damage_report_of_error(error, &report)
+               ? ARRAY_PUSH(&opening->snapshot->losses, report)
+               : query_check_error(opening->control, error, NULL, NULL);
+}
+
 /* Either a day file or a rollup of expired rows. */
 static int add_snapshot_file(struct snapshot_opening *opening, const char *path,
                              const struct rollup_file *retained) {
@@ -99,7 +109,7 @@ static int add_snapshot_file(struct snapshot_opening *opening, const char *path,
             rollup_path(snapshot->rollup_files.directory, &name),
             &damage) != QRES_OK) {
         snapshot->files.count--;
-        return query_control_skip(opening->control, &damage);
+        return note_unreadable(opening, &damage);
     }
     if (path == NULL ||
         (open_rollup(snapshot, &file->rollup, &name) && !has_tail)) {
@@ -110,7 +120,7 @@ static int add_snapshot_file(struct snapshot_opening *opening, const char *path,
         file->times = times_of(&name);
         (void)fault_code(&damage,
                          day_scan_fields(path, &snapshot->schema, &damage));
-        RETURN_IF_ERROR(query_control_skip(opening->control, &damage));
+        RETURN_IF_ERROR(note_unreadable(opening, &damage));
     }
     time_ranges_add(&snapshot->times, path != NULL ? file->times : NO_SPAN);
     snapshot->span = ns_range_join(snapshot->span, file->times);
@@ -202,6 +212,50 @@ static int list_days(struct snapshot_opening *opening,
                            fault);
 }
 
+/* Call it after opening `series`, which a missing stream does not have. */
+static int list_losses(struct snapshot_opening *opening,
+                       const struct snapshot_request *request) {
+    struct stream_snapshot *snapshot = opening->snapshot;
+    struct loss_search search =
+        loss_search_of(request->state, request->stream,
+                       (struct ns_range){ns_add(request->range.first, -DAY_NS),
+                                         ns_add(request->range.last, DAY_NS)});
+    struct series_snapshot own = {0};
+    const struct series_snapshot *series = &snapshot->series;
+    int result = QRES_OK;
+
+    search.needs_rollups = opening->originals == NULL;
+    if (series->list.directory == NULL) {
+        series = &own;
+        result = series_snapshot_open(&own, request, opening->fault);
+    }
+    if (result == QRES_OK) {
+        result = series_losses_list(series, &search, &snapshot->losses,
+                                    opening->fault);
+    }
+    series_snapshot_close(&own);
+    return result;
+}
+
+static int check_losses(const struct stream_snapshot *snapshot,
+                        const struct query_range *range,
+                        struct query_control *control) {
+    for (size_t i = 0; i < snapshot->losses.count; i++) {
+        RETURN_IF_ERROR(query_check_loss(control, &snapshot->losses.items[i],
+                                         snapshot->zone, range));
+    }
+    return QRES_OK;
+}
+
+int stream_snapshot_require(const struct stream_snapshot *snapshot,
+                            struct ns_range range,
+                            struct query_control *control) {
+    const struct query_range bounds = query_range_of(range);
+
+    return ns_range_is_empty(range) ? QRES_OK
+                                    : check_losses(snapshot, &bounds, control);
+}
+
 static int open_files(struct snapshot_opening *opening,
                       struct snapshot_request request) {
     struct stream_snapshot *snapshot = opening->snapshot;
@@ -216,10 +270,7 @@ static int open_files(struct snapshot_opening *opening,
         RETURN_IF_ERROR(rollup_list_read(&snapshot->rollup_files, request.state,
                                          request.stream, opening->fault));
     }
-    for (size_t i = 0; i < snapshot->series.damage.count; i++) {
-        RETURN_IF_ERROR(query_control_skip(opening->control,
-                                           &snapshot->series.damage.items[i]));
-    }
+    RETURN_IF_ERROR(list_losses(opening, &request));
     add_snapshot_series(snapshot);
     snapshot->span = time_ranges_span(&snapshot->times);
     for (size_t i = 0; i < snapshot->paths.count; i++) {
@@ -240,8 +291,10 @@ static int open_files(struct snapshot_opening *opening,
                                      &snapshot->series.summary);
 }
 
-static int plan_original_days(struct stream_snapshot *snapshot,
-                              const struct original_request *originals) {
+static int plan_original_days(struct snapshot_opening *opening) {
+    const struct original_request *originals = opening->originals;
+    struct stream_snapshot *snapshot = opening->snapshot;
+
     snapshot->plans =
         calloc(snapshot->paths.count + 1, sizeof *snapshot->plans);
     if (snapshot->plans == NULL) {
@@ -259,15 +312,16 @@ static int plan_original_days(struct stream_snapshot *snapshot,
         if (day_file_describe(&plan->file, originals->infers_types)) {
             day_plan_make(plan);
         }
+        RETURN_IF_ERROR(day_plan_check(plan, opening->control));
     }
     return QRES_OK;
 }
 
-static bool skip_original_damage(void *control, const char *reason) {
+static bool refuse_original_damage(void *control, const char *reason) {
     struct fault damage = {0};
 
     (void)fault_set(&damage, QRES_E_DATA, "%s", reason);
-    return query_control_skip(control, &damage) == QRES_OK;
+    return query_check_error(control, &damage, NULL, NULL) == QRES_OK;
 }
 
 static int open_originals(struct snapshot_opening *opening,
@@ -275,53 +329,40 @@ static int open_originals(struct snapshot_opening *opening,
     struct stream_snapshot *snapshot = opening->snapshot;
     const struct series_filter filter = {.from_ns = request.range.first,
                                          .to_ns = request.range.last,
-                                         .on_damage = skip_original_damage,
+                                         .on_damage = refuse_original_damage,
                                          .context = opening->control};
     const struct segment_summary *rows;
+    bool has_series;
 
-    RETURN_IF_ERROR(plan_original_days(snapshot, opening->originals));
-    if (!series_store_exists(request.state, request.stream)) {
+    RETURN_IF_ERROR(plan_original_days(opening));
+    if (opening->originals->summarised != NULL) {
+        RETURN_IF_ERROR(list_losses(opening, &request));
+        request.stream = opening->originals->summarised;
+    }
+    has_series = series_store_exists(request.state, request.stream);
+    if (has_series) {
+        request.logged_range = ALL_TIME;
+        RETURN_IF_ERROR(
+            series_snapshot_open(&snapshot->series, &request, opening->fault));
+    }
+    RETURN_IF_ERROR(list_losses(opening, &request));
+    RETURN_IF_ERROR(
+        check_losses(snapshot, opening->originals->range, opening->control));
+    if (!has_series) {
         return QRES_OK;
     }
-    request.logged_range = ALL_TIME;
-    RETURN_IF_ERROR(
-        series_snapshot_open(&snapshot->series, &request, opening->fault));
+    snapshot->series.damage.count = 0; /* it is outside the range */
     RETURN_IF_ERROR(series_scan_attach(&snapshot->scan, &snapshot->series,
                                        &request, &filter, opening->fault));
     rows = &snapshot->scan->schema;
     snapshot->is_missing = false;
     snapshot->is_hourly = opening->originals->summarised != NULL;
     snapshot->has_series_in_range =
-        snapshot->series.damage.count != 0 ||
-        (rows->row_count != 0 && rows->last_ns >= filter.from_ns &&
-         ns_add(rows->first_ns, snapshot->is_hourly ? -HOUR_NS : 0) <
-             filter.to_ns);
+        rows->row_count != 0 && rows->last_ns >= filter.from_ns &&
+        ns_add(rows->first_ns, snapshot->is_hourly ? -HOUR_NS : 0) <
+            filter.to_ns;
     return snapshot->is_hourly ? series_hours_schema(&snapshot->schema)
                                : summary_add_summary(&snapshot->schema, rows);
-}
-
-/* An earlier loss is final, so it does not make the read incomplete. */
-static int report_losses(const struct series_snapshot *series,
-                         const char *state, const char *stream,
-                         struct ns_range range, struct query_control *control) {
-    struct damage_list losses = {0};
-    int result = stream_losses_find(
-        state, stream, series->list.directory != NULL ? series : NULL, range,
-        &losses);
-
-    for (size_t i = 0; i < losses.count; i++) {
-        const struct damage_report *loss = &losses.items[i];
-
-        if (loss->kind == DAMAGE_MISSING) {
-            (void)fault_set(&control->damage, QRES_E_GAP, "%s: %s", loss->file,
-                            loss->reason);
-        }
-        if (control->on_damage != NULL) {
-            control->on_damage(control->context, NULL, loss);
-        }
-    }
-    ARRAY_FREE(&losses);
-    return result;
 }
 
 int stream_snapshot_open(struct stream_snapshot *snapshot, const char *state,
@@ -330,7 +371,8 @@ int stream_snapshot_open(struct stream_snapshot *snapshot, const char *state,
     const struct snapshot_request request = {
         .state = state, .stream = stream, .range = range, .pins_files = true};
 
-    return stream_snapshot_open_as(snapshot, request, control);
+    RETURN_IF_ERROR(stream_snapshot_open_as(snapshot, request, control));
+    return stream_snapshot_require(snapshot, range, control);
 }
 
 int stream_snapshot_open_as(struct stream_snapshot *snapshot,
@@ -340,6 +382,7 @@ int stream_snapshot_open_as(struct stream_snapshot *snapshot,
 
     QRES_ASSERT(control->fault.result == QRES_OK);
     *snapshot = (struct stream_snapshot){0};
+    control->state = request.state;
     for (unsigned i = 0; i < SNAPSHOT_TRIES && result == QRES_E_FOUND; i++) {
         struct snapshot_opening opening = {
             .snapshot = snapshot, .control = control, .fault = &control->fault};
@@ -350,10 +393,6 @@ int stream_snapshot_open_as(struct stream_snapshot *snapshot,
         if (result == QRES_OK) {
             result = open_files(&opening, request);
         }
-    }
-    if (result == QRES_OK) {
-        result = report_losses(&snapshot->series, request.state, request.stream,
-                               request.range, control);
     }
     return fault_code(&control->fault, result);
 }
@@ -366,18 +405,11 @@ int stream_snapshot_open_originals(struct stream_snapshot *snapshot,
                                        originals};
 
     *snapshot = (struct stream_snapshot){0};
+    control->state = request.state;
     request.range = (struct ns_range){originals->range->from.time_ns,
                                       originals->range->to.time_ns};
     RETURN_IF_ERROR(list_days(&opening, &request));
-    if (originals->summarised != NULL) {
-        request.stream = originals->summarised;
-    }
-    RETURN_IF_ERROR(
-        fault_code(&control->fault, open_originals(&opening, request)));
-    request.range.last = ns_add(request.range.last, -1);
-    return fault_code(&control->fault,
-                      report_losses(&snapshot->series, request.state,
-                                    request.stream, request.range, control));
+    return fault_code(&control->fault, open_originals(&opening, request));
 }
 
 enum series_type
@@ -412,6 +444,7 @@ void stream_snapshot_close(struct stream_snapshot *snapshot) {
     ARRAY_FREE(&snapshot->rollups);
     rollup_list_free(&snapshot->rollup_files);
     ARRAY_FREE(&snapshot->files);
+    ARRAY_FREE(&snapshot->losses);
     summary_free(&snapshot->schema);
     time_ranges_free(&snapshot->times);
     time_ranges_free(&snapshot->row_hours);

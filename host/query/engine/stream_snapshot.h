@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "damage_report.h"
 #include "day_files.h"
 #include "rollup_list.h"
 #include "row_sink.h"
@@ -40,6 +41,7 @@ struct stream_snapshot {
     ARRAY(struct snapshot_file) files; /* those of `paths` first */
     struct time_zone *zone;
     struct archive_list paths;
+    struct damage_list losses; /* in and near its range */
     /*
      * Set by a read whose range has rollups of deleted rows that it cannot use.
      */
@@ -65,19 +67,27 @@ struct original_request {
 };
 
 /*
- * Opens the files that overlap a time range. A missing stream is empty. The
- * snapshot must not move. Close it in any case.
+ * Opens the files that overlap a time range, and fails if rows of that range
+ * are lost. A missing stream is empty. The snapshot must not move. Close it in
+ * any case.
  */
 int stream_snapshot_open(struct stream_snapshot *snapshot, const char *state,
                          const char *stream, struct ns_range range,
                          struct query_control *control);
-/* The same with a choice of `log` and `pins_files`. It sets `logged_range`. */
+/*
+ * The same with a choice of `log` and `pins_files`. It sets `logged_range`, and
+ * leaves the losses to stream_snapshot_require().
+ */
 int stream_snapshot_open_as(struct stream_snapshot *snapshot,
                             struct snapshot_request request,
                             struct query_control *control);
+/* Fails with QRES_E_GAP if a range touches a loss that the opening found. */
+int stream_snapshot_require(const struct stream_snapshot *snapshot,
+                            struct ns_range range,
+                            struct query_control *control);
 /*
- * The same for originals. Without a file in the range, the latest one supplies
- * the columns. Unreadable files are reported when the read reaches them.
+ * As stream_snapshot_open(), for originals. Without a file in the range, the
+ * latest one supplies the columns.
  */
 int stream_snapshot_open_originals(struct stream_snapshot *snapshot,
                                    struct snapshot_request request,

@@ -229,6 +229,12 @@ static int scan_spans(struct span_scan *scan, struct stream_snapshot *snapshot,
                                    .find_needed = find_newer_times};
     RETURN_IF_ERROR(
         stream_snapshot_read(snapshot, earlier, ROWS_NEWEST_FIRST, rows));
+    /* A lost row after the one that was found would have replaced its value. */
+    RETURN_IF_ERROR(stream_snapshot_require(
+        snapshot,
+        (struct ns_range){
+            scan->sink.is_complete ? scan->last_ns : earlier.first, range.last},
+        rows->control));
     scan->sink =
         (struct row_sink){select_span_key, .put_row = put_row_in_range};
     /* Segments yield the rows of each key in order; daily files may not. */

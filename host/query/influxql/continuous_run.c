@@ -113,21 +113,6 @@ static void skip_runs(const struct continuous_pass *pass, int64_t until_ns) {
 
 /* ---- runs --------------------------------------------------------------- */
 
-/* A failed run would never be repeated, so it uses the readable rows. */
-static void tolerate_damage(void *context, const struct fault *error,
-                            const struct damage_report *loss) {
-    struct iql_query *query = context;
-
-    query->control.damage = (struct fault){0};
-    if (loss == NULL && error->result == QRES_E_IO) { /* this is retried */
-        (void)fault_set(&query->control.fault, error->result, "%s",
-                        error->reason);
-    } else if (loss == NULL) {
-        damage_record_error(query->request->state, error->result,
-                            error->reason);
-    }
-}
-
 /* Planning consumes a statement, so each run parses its own. */
 static int compute_window(struct continuous_pass *pass,
                           struct ns_range window) {
@@ -136,8 +121,7 @@ static int compute_window(struct continuous_pass *pass,
     uint64_t row_count = 0;
 
     iql_query_open(&query, pass->request);
-    query.control.on_damage = tolerate_damage;
-    query.control.context = &query;
+    query.control.records_damage = true;
     continuous = iql_read_continuous(&query, pass->entry->text);
     if (continuous != NULL) {
         iql_set_time_range(&query, continuous->select, window);
@@ -159,7 +143,8 @@ static int compute_window(struct continuous_pass *pass,
 /*
  * A step joins only runs whose windows overlap. One window for a whole outage
  * would let fill() invent its readings. The first step is never skipped, as it
- * has the last rows before the outage.
+ * has the last rows before the outage. Steps that meet a loss stay due until a
+ * later one succeeds.
  */
 static void run_due_steps(struct continuous_pass *pass) {
     int64_t now_ns = pass->request->now_ns;
@@ -167,10 +152,10 @@ static void run_due_steps(struct continuous_pass *pass) {
         pass->for_ns < SERIES_SECOND_NS ? SERIES_SECOND_NS : pass->for_ns;
     int64_t oldest_ns =
         now_ns - least_ns_of(step_ns, now_ns / CATCH_UP_STEPS) * CATCH_UP_STEPS;
+    int64_t tried_ns = pass->entry->done_ns;
     struct ns_range runs;
 
-    while ((runs.first = next_run_after(pass, pass->entry->done_ns)) <=
-               now_ns &&
+    while ((runs.first = next_run_after(pass, tried_ns)) <= now_ns &&
            continuous_list_version(pass->request->state) == pass->version) {
         struct ns_range window;
         int result;
@@ -185,8 +170,15 @@ static void run_due_steps(struct continuous_pass *pass) {
             retry_pass(pass);
             return;
         }
+        if (result == QRES_E_GAP) {
+            retry_pass(pass);
+            tried_ns = runs.last > oldest_ns ? runs.last : oldest_ns;
+            continue;
+        }
+        skip_runs(pass, runs.first - 1);
         pass->entry->done_ns = runs.last;
         skip_runs(pass, result == QRES_E_LIMIT ? now_ns : oldest_ns);
+        tried_ns = pass->entry->done_ns;
     }
 }
 

@@ -61,20 +61,6 @@ static const struct iql_form statement_forms[] = {
     {0},
 };
 
-static void warn_of_damage(void *context, const struct fault *error,
-                           const struct damage_report *loss) {
-    struct iql_query *query = context;
-
-    if (loss != NULL) {
-        iql_warn(query, DAMAGE_WARNING, loss->file, loss->reason);
-    } else {
-        iql_warn(query, DAMAGE_WARNING, "skipped damaged data", error->reason);
-    }
-    if (query->request->on_damage != NULL) {
-        query->request->on_damage(query->request->damage_context, error, loss);
-    }
-}
-
 /* Older releases left no reserve, and a full disk has no room for one. */
 static void explain_full_disk(struct fault *fault) {
     const char *cause = platform_error_text(ENOSPC);
@@ -115,9 +101,6 @@ static void run_statement(struct iql_query *query,
                           struct iql_statement *statement, bool is_synced,
                           struct iql_output *output) {
     query->point_count = 0;
-    query->control.damage = (struct fault){0};
-    query->control.on_damage = warn_of_damage;
-    query->control.context = query;
     iql_output_begin_statement(output);
     if (statement->access != IQL_READS && query->request->is_read_only) {
         iql_warn(query, "%s was skipped; it requires POST and write access",
@@ -188,6 +171,7 @@ void iql_query_open(struct iql_query *query,
                     const struct influxql_request *request) {
     *query = (struct iql_query){.request = request};
     query_control_start(&query->control, request->timeout_s);
+    query->control.records_damage = request->records_damage;
     query->control.spill_max = INFLUXQL_SPILL_SIZE * request->point_max;
 }
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "databases.h"
+#include "directories.h"
 #include "state_file.h"
 #include "stream_snapshot.h"
 
@@ -151,15 +152,11 @@ static void check_stream_owner(struct stream_search *search,
     if (!is_change && !is_named) {
         return;
     }
-    (void)stream_owner_read(query->request->state, stream, &owner,
-                            is_deletion ? &query->control.fault : &cause);
-    /* Such a stream counts as shared. INTO must not copy it unnoticed. */
-    if (cause.result != QRES_OK) {
-        iql_warn(query,
-                 "%s, so the result may include rows of another database; run "
-                 "`qres check`",
-                 cause.reason);
-        query->control.damage = cause;
+    /* The stream would count as shared, so it could be of another database. */
+    if (stream_owner_read(query->request->state, stream, &owner, &cause) !=
+        QRES_OK) {
+        (void)fault_set(&query->control.fault, cause.result,
+                        "%s; run `qres check --repair`", cause.reason);
     }
     if (owner.database[0] == '\0' ||
         strcmp(owner.database, search->database) == 0 ||
@@ -280,6 +277,31 @@ static void search_listed_names(const struct stream_search *search,
     string_array_free(&streams);
 }
 
+/* Only its manifest is left of a stream that has lost its directory. */
+static void search_manifests(const struct stream_search *search,
+                             const struct iql_node *pattern, const char *kind) {
+    struct iql_query *query = search->query;
+    const char *state = query->request->state;
+    struct dir_list manifests;
+    const char *stream;
+
+    (void)dir_list_open(&manifests, STATE_PATH("%s/manifest/%s", state, kind));
+    while ((stream = dir_list_next(&manifests)) != NULL) {
+        char text[STREAM_NAME_SIZE];
+        struct qres_cell name = {(const uint8_t *)text, 0};
+
+        if (!stream_name_is_stored(stream) || stream_name_is_internal(stream)) {
+            continue;
+        }
+        name.size = stream_name_measurement(stream, text);
+        if (iql_selects(query, pattern, name) &&
+            access(STATE_PATH("%s/archive/%s", state, stream), F_OK) != 0) {
+            add_found_stream(query, search->statement->streams, name, stream);
+        }
+    }
+    dir_list_close(&manifests);
+}
+
 void iql_catalog_find(struct iql_query *query, struct iql_statement *statement,
                       struct name_table *names) {
     struct stream_search search = {query, statement,
@@ -297,6 +319,8 @@ void iql_catalog_find(struct iql_query *query, struct iql_statement *statement,
     for (; source != NULL &&
            iql_check(query, query_control_check(&query->control));
          source = source->next) {
+        uint32_t known_count = statement->streams->all.count;
+
         if (source->measurement == NULL) {
             continue;
         }
@@ -307,6 +331,12 @@ void iql_catalog_find(struct iql_query *query, struct iql_statement *statement,
             search_listed_names(&search, source->measurement);
         } else {
             search_source(&search, source);
+        }
+        if (statement->kind == IQL_SELECT &&
+            (source->measurement->kind != IQL_NAME ||
+             statement->streams->all.count == known_count)) {
+            search_manifests(&search, source->measurement, "series");
+            search_manifests(&search, source->measurement, "days");
         }
     }
     iql_add_names(query, names, &statement->streams->measurements);
@@ -433,6 +463,8 @@ static int open_snapshots(struct iql_query *query,
                                       .is_for_keys = catalog->is_for_keys,
                                       .pins_files = i < PINNING_STREAM_MAX},
             &query->control));
+        RETURN_IF_ERROR(stream_snapshot_require(&snapshots->items[i], range,
+                                                &query->control));
     }
     return QRES_OK;
 }

@@ -153,7 +153,6 @@ static void refuse_field_names(struct delete_plan *plan) {
     const struct stream_deletion *deletion = &plan->deletion;
     struct stream_snapshot rows;
 
-    plan->query->control.on_damage = NULL; /* damage could hide the field */
     (void)stream_snapshot_open(&rows, deletion->state, deletion->stream,
                                ALL_TIME, &plan->query->control);
     for (uint32_t i = 0; i < plan->names.count; i++) {

@@ -138,17 +138,6 @@ struct into_stage {
     struct row_delivery delivery;
 };
 
-/* A later statement may drop the source, so a partial copy is an error. */
-static bool is_source_intact(struct iql_query *query) {
-    if (query->control.damage.result != QRES_OK) {
-        (void)fault_set(&query->control.fault, QRES_E_DATA,
-                        "INTO cannot read all of its source; run `qres check`: "
-                        "%s",
-                        query->control.damage.reason);
-    }
-    return iql_is_ok(query);
-}
-
 static int select_into_key(struct row_sink *sink, struct qres_cell key,
                            bool *is_wanted) {
     struct into_stage *into = (struct into_stage *)sink;
@@ -210,7 +199,7 @@ static int put_into_row(struct row_sink *sink, int64_t time_ns,
 
     into->has_rows = true;
     build_into_row(into, values);
-    if (!is_source_intact(query) ||
+    if (!iql_is_ok(query) ||
         !iql_limit_has(statement->series, into->series_count) ||
         (into->builder.fields.count == 0 &&
          into->builder.fault.result == QRES_OK)) {
@@ -245,8 +234,8 @@ static uint64_t store_measurement(const struct iql_plan *plan,
     iql_select_rows(plan, name, &into.sink,
                     series.count != 0 || series.offset != 0);
     /* Table rows, arrival times and untagged rows of release 0.4 can repeat. */
-    if (is_source_intact(query) && into.has_equal_times &&
-        iql_call_count(plan) == 0 && !plan->has_subquery) {
+    if (iql_is_ok(query) && into.has_equal_times && iql_call_count(plan) == 0 &&
+        !plan->has_subquery) {
         iql_warn(query,
                  "%.*s has rows with equal tags and time; the copy keeps only "
                  "the last value of each field",
@@ -270,7 +259,7 @@ uint64_t iql_store_result(struct iql_query *query,
     if (target != NULL && target->name.size == 0) {
         iql_fail(query, "INTO requires a measurement name");
     }
-    iql_catalog_close(query); /* an earlier snapshot has reported its damage */
+    iql_catalog_close(query); /* an earlier snapshot may be outdated */
     resolve_into_target(query, statement);
     query->is_storing = true;
     plan = iql_is_ok(query) ? iql_plan(query, statement) : NULL;
@@ -278,8 +267,8 @@ uint64_t iql_store_result(struct iql_query *query,
     if (plan != NULL && plan->fill == FILL_NULL) {
         plan->fill = FILL_NONE; /* not even count() stores empty buckets */
     }
-    for (uint32_t i = 0; plan != NULL && is_source_intact(query) &&
-                         i < plan->measurements.count;
+    for (uint32_t i = 0;
+         plan != NULL && iql_is_ok(query) && i < plan->measurements.count;
          i++) {
         count += store_measurement(plan, name_table_at(&plan->measurements, i));
     }

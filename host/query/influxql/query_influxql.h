@@ -8,7 +8,6 @@
 #define QRES_HOST_QUERY_INFLUXQL_H
 
 #include "base_collections.h"
-#include "damage_report.h"
 #include "output.h"
 
 struct series_cache;
@@ -67,9 +66,8 @@ struct influxql_request {
      * false, it is called again once the statement has freed its disk space.
      */
     bool (*log_change)(const char *state, const char *line);
-    const char *origin;         /* who asks, for those lines */
-    damage_callback *on_damage; /* besides the warning; or NULL */
-    void *damage_context;
+    const char *origin;  /* who asks, for those lines */
+    bool records_damage; /* that it meets, in the reports of `state` */
     void *context;
 };
 

@@ -320,7 +320,7 @@ static void store_logs(const char *state, bool may_defer,
     store_logged_series(state, &all.damage, report);
     if (all.damage.result != QRES_OK) {
         news("%s", all.damage.reason);
-        damage_record_error(state, all.damage.result, all.damage.reason);
+        damage_record_error(state, &all.damage);
     }
     for (size_t i = 0; i < logs.list.count; i++) {
         struct shared_log_selection one = {.file = logs.list.items[i].file};

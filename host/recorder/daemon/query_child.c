@@ -30,10 +30,6 @@
 /* The client gets either rows or one refusal. */
 struct answer {
     bool is_begun;
-    bool is_incomplete; /* as far as is known before the first row */
-    const char *state;
-    struct fault damage;
-    struct damage_list losses;
     struct fault fault;
 };
 
@@ -41,24 +37,10 @@ static int send_rows(void *context, const void *bytes, size_t size) {
     struct answer *answer = context;
 
     if (!answer->is_begun) {
-        (void)putchar(answer->is_incomplete ? 'w' : 'y');
+        (void)putchar('y');
         answer->is_begun = true;
     }
     return fwrite(bytes, 1, size, stdout) == size ? QRES_OK : QRES_E_IO;
-}
-
-/* Recording an earlier loss again could undo its acceptance. */
-static void record_losses(struct answer *answer) {
-    for (size_t i = answer->losses.count; i-- > 0;) {
-        if (answer->losses.items[i].kind == DAMAGE_LOST) {
-            ARRAY_REMOVE(&answer->losses, i, 1);
-        }
-    }
-    if (answer->losses.count != 0) {
-        (void)damage_list_update(answer->state, &answer->losses,
-                                 &(struct damage_list){0}, &(struct fault){0});
-    }
-    ARRAY_FREE(&answer->losses);
 }
 
 static void prepare_output(void) {
@@ -70,19 +52,6 @@ static void prepare_output(void) {
 }
 
 /* ---- routes of a stream, which return the status and code of a refusal -- */
-
-/*
- * The readable rows are sent, and the response ends without its last chunk. If
- * there are none, the client gets an error status.
- */
-static bool on_damage(void *context, const struct qres_error *error) {
-    struct answer *answer = context;
-
-    damage_record_error(answer->state, error->code, error->text);
-    (void)fault_set(&answer->damage, error->code, "%s", error->text);
-    answer->is_incomplete = true;
-    return true;
-}
 
 /* Whether a word starts with `name`. `*value` is the rest, or NULL if empty. */
 static bool take_parameter(const char *word, const char *name,
@@ -104,8 +73,7 @@ static const char *answer_samples(struct answer *answer, char **words) {
                                     .form = QRES_CSV,
                                     .prefix = "",
                                     .write = send_rows,
-                                    .on_damage = on_damage,
-                                    .losses = &answer->losses,
+                                    .records_damage = true,
                                     .context = answer};
     struct archive_query *query = NULL;
     const char *parameter = "";
@@ -133,8 +101,6 @@ static const char *answer_samples(struct answer *answer, char **words) {
         }
     }
     result = archive_query_open(&query, &request, &parameter, &answer->fault);
-    answer->is_incomplete |= answer->losses.count != 0;
-    record_losses(answer);
     if (result == QRES_OK) {
         result = archive_query_run(query, &counts, &answer->fault);
     }
@@ -142,7 +108,6 @@ static const char *answer_samples(struct answer *answer, char **words) {
     if (result == QRES_OK) {
         return NULL;
     }
-    (void)fault_set(&answer->fault, result, "%s", answer->damage.reason);
     return result == QRES_E_FOUND              ? "404 stream"
            : result != QRES_E_ARG              ? "500 damaged"
            : strcmp(parameter, "columns") == 0 ? "400 column"
@@ -364,7 +329,7 @@ static const char *answer_checks(struct answer *answer, char **words) {
 }
 
 int stream_query_print(char **words) {
-    struct answer answer = {.state = words[0]};
+    struct answer answer = {0};
     const char *refusal;
 
     prepare_output();
@@ -394,17 +359,6 @@ static int lift_time_limits(void *context, struct fault *fault) {
                : fault_system(fault, "cannot answer the recorder");
 }
 
-static void on_influxql_damage(void *context, const struct fault *error,
-                               const struct damage_report *loss) {
-    struct answer *answer = context;
-
-    if (loss == NULL) {
-        damage_record_error(answer->state, error->result, error->reason);
-    } else {
-        (void)fault_code(&answer->damage, ARRAY_PUSH(&answer->losses, *loss));
-    }
-}
-
 static bool log_change(const char *state, const char *line) {
     (void)state;
     news("%s", line);
@@ -413,7 +367,7 @@ static bool log_change(const char *state, const char *line) {
 
 static bool answer_influxql(char **words, bool is_packed,
                             struct series_cache *cache) {
-    struct answer answer = {.state = words[0]};
+    struct answer answer = {0};
     const struct influxql_request request = {
         .state = words[0],
         .text = {(const uint8_t *)words[1], strlen(words[1])},
@@ -434,8 +388,7 @@ static bool answer_influxql(char **words, bool is_packed,
         .origin = words[11],
         .has_secret = strcmp(words[12], "secret") == 0,
         .log_change = log_change,
-        .on_damage = on_influxql_damage,
-        .damage_context = &answer,
+        .records_damage = true,
         .write = send_rows,
         .context = &answer};
     /* The engine cannot check the time during one regular-expression match. */
@@ -447,7 +400,6 @@ static bool answer_influxql(char **words, bool is_packed,
     (void)setitimer(ITIMER_PROF, &cpu_time, NULL); /* SIGPROF is fatal */
     result = is_packed ? message_pack_run(&request, &fault)
                        : influxql_run(&request, &fault);
-    record_losses(&answer);
     if (!answer.is_begun) {
         (void)printf("n%s %s",
                      result == QRES_E_ARG     ? "400 invalid"

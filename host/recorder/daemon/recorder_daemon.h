@@ -152,9 +152,9 @@ int storage_print(char **words);
 #define NO_STREAM_TEXT      "no such stream; GET /api/v1/streams lists them"
 
 /*
- * Prints 'y', or 'w' if data is missing, and the answer of that route; or else
- * 'n', the HTTP status, the API's error code and the message, separated by
- * spaces. Returns the exit code, which is 0 if the answer is complete.
+ * Prints 'y' and the answer of that route; or else 'n', the HTTP status, the
+ * API's error code and the message, separated by spaces. Returns the exit code,
+ * which is 0 if the answer is complete.
  */
 int stream_query_print(char **words);
 

@@ -123,15 +123,6 @@ static void write_span(void *context, const struct value_span *span) {
     json_close(json, ']');
 }
 
-static void on_span_damage(void *context, const struct fault *error,
-                           const struct damage_report *loss) {
-    const struct span_answer *answer = context;
-
-    if (loss == NULL) {
-        damage_record_error(answer->state, error->result, error->reason);
-    }
-}
-
 static int open_span_stream(struct span_answer *answer, const char *name) {
     char stream[STREAM_NAME_SIZE];
 
@@ -178,8 +169,7 @@ static void write_span_answer(const char *state, unsigned timeout_s,
     struct fault *fault = &answer.control.fault;
 
     query_control_start(&answer.control, timeout_s);
-    answer.control.on_damage = on_span_damage;
-    answer.control.context = &answer;
+    answer.control.records_damage = true;
     (void)fault_code(fault, series_log_read(&answer.log, state, NULL, fault));
     json_open(&answer.json, NULL, '{');
     json_open(&answer.json, "series", '[');
@@ -189,9 +179,6 @@ static void write_span_answer(const char *state, unsigned timeout_s,
     json_close(&answer.json, ']');
     if (fault->result != QRES_OK) {
         json_text(&answer.json, "error", fault->reason);
-    }
-    if (answer.control.damage.result != QRES_OK) {
-        json_text(&answer.json, "warning", answer.control.damage.reason);
     }
     json_close(&answer.json, '}');
     stream_snapshot_close(&answer.snapshot);

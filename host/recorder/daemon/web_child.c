@@ -115,12 +115,7 @@ static size_t pass_answer(struct query_process *process, char *bytes,
     bool is_last;
 
     is_last = reader->is_influxql && bytes[size - 1] == '\0';
-    if (!reader->is_begun && (bytes[0] == 'y' || bytes[0] == 'w')) {
-        if (bytes[0] == 'w') {
-            http_add_header(
-                reader->exchange, "QRES-Warning",
-                "stored data is damaged or missing; run `qres check`");
-        }
+    if (!reader->is_begun && bytes[0] == 'y') {
         reader->is_begun = true;
         http_begin(reader->exchange, reader->type);
         start = 1;

@@ -18,6 +18,7 @@
 #include "hour_rollup.h"
 #include "qres/hash.h"
 #include "release_guard.h"
+#include "series_losses.h"
 #include "stream_catalog.h"
 #include "wall_clock.h"
 
@@ -237,6 +238,8 @@ static void update_manifests(const struct state_check *check,
 }
 
 static void examine_stream(struct state_check *check, const char *stream) {
+    const struct loss_search search = {check->state, stream,
+                                       .last_day = DAMAGE_LAST_DAY};
     size_t repaired_count = check->repaired.count;
     struct stream_catalog catalog;
     struct damage_list missing = {0};
@@ -256,9 +259,9 @@ static void examine_stream(struct state_check *check, const char *stream) {
         unlisted.result != QRES_E_FOUND) {
         add_unreadable(check, STATE_PATH("archive/%s", stream), &unlisted);
     }
-    (void)fault_code(&fault, stream_losses_missing(check->state, stream,
-                                                   &catalog.segments, ALL_TIME,
-                                                   &missing));
+    (void)fault_code(&fault, day_manifest_report(&search, &missing));
+    (void)fault_code(&fault,
+                     segment_list_report(&catalog.segments, &search, &missing));
     examine_sources(check, &catalog);
     examine_rollups(check, &catalog);
     if (may_write(check)) {

@@ -75,22 +75,6 @@ struct rollup_file stream_catalog_rollup(const struct stream_catalog *catalog,
                                          size_t index, bool *has_tail);
 void stream_catalog_free(struct stream_catalog *catalog);
 
-/* ==== Stream losses (stream_catalog.c) ==================================== */
-
-/*
- * The rows that a query of a stream cannot find any more. Spec: spec/damage.md
- * 5.
- */
-
-/* Appends the missing segments of `list` and day files that overlap a range. */
-int stream_losses_missing(const char *state, const char *stream,
-                          const struct segment_list *list,
-                          struct ns_range range, struct damage_list *found);
-/* The same, and the losses that were not accepted. `series` may be NULL. */
-int stream_losses_find(const char *state, const char *stream,
-                       const struct series_snapshot *series,
-                       struct ns_range range, struct damage_list *found);
-
 /* Durably records that a day, such as 2026-12-20, got rows today. */
 int archive_note_arrival(const char *state, const char *stream, const char *day,
                          struct fault *fault);

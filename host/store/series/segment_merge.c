@@ -390,7 +390,7 @@ static int merge_all(const char *state, const char *stream, bool is_piles_only,
         step = step.result != QRES_OK ? step : unreadable;
         if (step.result != QRES_OK && step.result != QRES_E_FOUND) {
             (void)fault_set(fault, step.result, "%s", step.reason);
-            damage_record_error(state, step.result, step.reason);
+            damage_record_error(state, &step);
             merge->damage.count = 0;
             (void)damage_list_read(&merge->damage, state, &(struct fault){0});
         }

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "open_file.h"
+#include "series_losses.h"
 #include "series_scan.h"
 #include "table_batch.h"
 
@@ -89,6 +90,10 @@ static int open_series_table(struct series_table **table,
     if (*table == NULL) {
         return QRES_E_MEMORY;
     }
+    RETURN_IF_ERROR(series_losses_refuse(
+        request->state, request->stream,
+        (struct ns_range){request->from_ns, ns_add(request->to_ns, -1)},
+        fault));
     return series_scan_open(&(*table)->scan, request->state, request->stream,
                             &filter, fault);
 }
@@ -243,6 +248,7 @@ int series_table_read(struct series_table **table,
     }
     free(fields);
     (void)fault_code(&fault, result);
+    (void)damage_explain(&fault);
     return files_fail(request->stream, &fault, error);
 }
 

@@ -10,7 +10,6 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include "certificate_file.h"
@@ -184,7 +183,8 @@ static int open_authority(struct issuer *issuer, struct fault *fault) {
     if (issuer->lock == 0) {
         issuer->lock = 1 + open(path, O_RDONLY | O_CLOEXEC);
     }
-    return issuer->lock != 0 && flock(issuer->lock - 1, LOCK_EX) == 0
+    return issuer->lock != 0 &&
+                   platform_lock(issuer->lock - 1, PLATFORM_LOCK_WAIT) == 0
                ? QRES_OK
                : fault_system(fault, "cannot lock authority.key");
 }

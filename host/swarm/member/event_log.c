@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -155,7 +154,7 @@ static int open_file(struct event_log *log, struct fault *fault) {
 
     if (file < 0 || fstat(file, &status) != 0) {
         (void)fault_system(fault, "cannot open the event log");
-    } else if (flock(file, LOCK_EX | LOCK_NB) != 0) {
+    } else if (platform_lock(file, PLATFORM_LOCK_TRY) != 0) {
         (void)fault_set(fault, QRES_E_STATE,
                         "another process is writing this event log; stop it, "
                         "or choose another file for record-events");
