@@ -108,7 +108,7 @@ recorder_tests(extended merge locks)
 long_recorder_test(merge durability test_merge.py 1)
 recorder_test(archive GROUP extended)
 long_recorder_test(archive durability test_archive.py 1)
-recorder_test(check GROUP extended)
+recorder_tests(extended check whole_queries)
 long_recorder_test(check durability test_check.py 1
   interrupted_repair_destroys_and_hides_nothing crashes_are_no_loss)
 recorder_test(state_files GROUP extended)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""test_check.py: damaged and missing data is reported, skipped and repaired.
+"""test_check.py: damaged and missing data is reported and repaired.
 
 Usage: test_check.py BUILD [STRIDE] [CASE...]. Prints TAP.
 """
@@ -33,10 +33,10 @@ def check(state, *options):
 
 
 def digest(result):
-    """The first value, and the warnings."""
-    assert "error" not in result, result
+    """The first value, and the error."""
+    assert "messages" not in result, result
     first = result["series"][0]["values"][0][1] if "series" in result else 0
-    return first, " ".join(each["text"] for each in result.get("messages", ()))
+    return first, result.get("error", "")
 
 
 def count(state, text=ROWS):
@@ -108,36 +108,48 @@ def damaged_segment_is_reported_and_repaired(node):
     assert contents(node.state) == before
 
     server = Influx(node, *QUIET)
-    for result in ask(server, f"{ROWS}; {ROWS}"):
-        rows, warning = digest(result)
-        assert rows == 3 * MONTH - GROUP and oldest.name in warning, result
+    (result,) = ask(server, f"{ROWS}; {ROWS}")
+    assert "series" not in result and oldest.name in result["error"], result
     (tags,) = ask(server, "SHOW TAG VALUES WITH KEY = dev")
     assert len(tags["series"][0]["values"]) == 3, tags
     assert count(node.state, f"{ROWS} WHERE time > '2025-07-01'") == (2 * MONTH, "")
     assert health(server) == {"damaged": 1}
     assert server.metric('qres_damage_reports{kind="damaged"}') == 1
-    try:
-        server.ask("GET", "/api/v1/streams/m/samples")
-        raise AssertionError("the download looks complete")
-    except http.client.IncompleteRead as error:
-        assert error.partial.count(b"\n") == 1 + rows
+    answer = server.ask("GET", "/api/v1/streams/m/samples")
+    assert answer.status == 500 and oldest.name in answer.json()["message"]
     server.stop()
     assert node.said.count(f"warning: archive/m/series/{oldest.name}") == 1, node.said
 
     server = Influx(node, *QUIET)
     assert health(server) == {"damaged": 1}
-    assert check(node.state, "--accept-loss") == [("damaged", oldest.name)]
     assert check(node.state, "--repair") == [("lost", oldest.name)]
     assert original in contents(node.state / "damage/files").values()
     assert health(server)["lost"] == 1
-    assert f"{GROUP} of its {MONTH} rows" in count(node.state)[1]
-    assert server.ask("GET", "/api/v1/streams/m/samples").headers["QRES-Warning"]
+    reports = (node.state / "damage/reports").read_text()
+    assert f"{GROUP} of its {MONTH} rows" in reports
+    assert f"{oldest.name}: rows of 2025-06-01 are lost" in count(node.state)[1]
+    assert server.ask("GET", "/api/v1/streams/m/samples").status == 500
     assert check(node.state, "--accept-loss") == []
-    assert health(server) == {} and count(node.state) == (rows, "")
+    assert health(server) == {} and count(node.state) == (3 * MONTH - GROUP, "")
     server.stop()
 
 
-def repair_keeps_what_queries_could_read(node):
+def a_download_that_meets_damage_does_not_end(node):
+    spoil(store_months(node)[2])
+    server = Influx(node, *QUIET)
+    try:
+        server.ask("GET", "/api/v1/streams/m/samples")
+        raise AssertionError("the download looks complete")
+    except http.client.IncompleteRead as error:
+        assert MONTH < error.partial.count(b"\n") <= 1 + 2 * MONTH
+    assert "rows of 2025-08-02 are damaged" in ask(server, "SELECT v FROM m")[0]["error"]
+    server.stop()
+    output = node.folder / "m.csv"
+    done = run_program("qres", "query", "--state", node.state, "m", "-o", output)
+    assert done.returncode == 4 and not output.exists(), done
+
+
+def repair_keeps_the_readable_rows(node):
     files = {"m": store_months(node, 2)[0], "x": store_days(node)[1]}
     copy = node.folder / "copy"
     for stream, source in files.items():
@@ -151,13 +163,14 @@ def repair_keeps_what_queries_could_read(node):
                 spoil(path, share)
             original = path.read_bytes()
             export = ("qres", "query", "--state", copy, stream)
-            rows = run_program(*export).stdout
-            readable = count(copy, f"SELECT count(v) FROM {stream}")[0]
-            assert readable == rows.count("\n") - 1 >= 1200, (stream, share, readable)
-            assert share != 0.5 or readable in (1600, 2 * MONTH - GROUP), readable
-            assert check(copy, "--repair", "--accept-loss") == [], (stream, share)
+            before = run_program(*export)
+            assert check(copy, "--accept-loss") == [], (stream, share)
             done = run_program(*export, check=True)
-            assert done.stdout == rows and done.stderr == "", (stream, share)
+            readable = count(copy, f"SELECT count(v) FROM {stream}")[0]
+            assert readable == done.stdout.count("\n") - 1 >= 1200, (stream, share)
+            assert share != 0.5 or readable in (1600, 2 * MONTH - GROUP), readable
+            assert done.stderr == "" and done.stdout.startswith(before.stdout)
+            assert before.returncode == 4 or readable in (1800, 2 * MONTH), before
             assert original in contents(copy / "damage/files").values()
 
 
@@ -169,10 +182,10 @@ def any_deleted_file_is_missed(node):
         stream = path.relative_to(node.state).parts[1]
         kept = path.rename(node.folder / "kept")
         assert check(node.state) == [("missing", path.name)]
-        rows, warning = count(node.state, f"SELECT count(v) FROM {stream}")
-        assert rows in (1, 2 * MONTH) and path.name in warning
-        done = run_program("qres", "query", "--state", node.state, stream, check=True)
-        assert path.name in done.stderr
+        rows, error = count(node.state, f"SELECT count(v) FROM {stream}")
+        assert rows == 0 and path.name in error
+        done = run_program("qres", "query", "--state", node.state, stream)
+        assert done.returncode == 4 and path.name in done.stderr
         kept.rename(path)
     assert check(node.state) == []
     shutil.rmtree(node.state / "archive")
@@ -194,7 +207,7 @@ def compaction_goes_around_a_file_that_can_be_restored(node):
     spoil(files[5])
     tend(node)
     assert files[2].name in node.said and files[5].name in node.said, node.said
-    assert len(segments(node, "m")) == 3 + 1 and count(node.state)[0] == 6
+    assert len(segments(node, "m")) == 3 + 1 and "rows of" in count(node.state)[1]
     for path, data in backup.items():
         path.write_bytes(data)
     tend(node)
@@ -220,12 +233,13 @@ def slow_copy_has_a_gap(node):
 
     node.state = copy
     assert check(copy) == [("lost", "series")] * 3
-    assert "1000 rows are missing" in count(copy)[1]
+    assert "archive/m/series: rows of unknown times are lost" in count(copy)[1]
     server = Influx(node, *QUIET)
     assert health(server) == {"lost": 3}
     server.stop()
     assert "archive/idle/series" in node.said, node.said
-    assert "1000 rows are missing" in count(copy)[1]
+    assert "1000 rows are missing" in (copy / "damage/reports").read_text()
+    assert "archive/m/series" in count(copy)[1]
     assert check(copy, "--accept-loss") == [] and count(copy) == (5, "")
 
 
@@ -254,8 +268,9 @@ def rows_after_damage_to_the_live_log_are_kept(node):
         write(server, 4000, 4007)
         assert bool(health(server)) == (kept == 0), name
         node.crash(server.process)
-        rows, warning = count(node.state)
-        assert rows == kept + 7 and bool(warning) == (kept == 0), (name, rows)
+        assert bool(count(node.state)[1]) == (kept == 0), name
+        assert check(node.state, "--accept-loss") == [], name
+        assert count(node.state) == (kept + 7, ""), name
 
 
 def idle_recorder_reports_lost_table_rows(node):
@@ -271,8 +286,9 @@ def idle_recorder_reports_lost_table_rows(node):
     server.process.write(f"{stamp(T0 + 4)},7004\n")
     node.wait_for(lambda: node.has_safe("x", 5))
     server.stop()
-    assert column(node, "x", "v") == ["7000", "7001", "7003", "7004"]
     assert "wal/0.wal" in count(node.state, "SELECT count(v) FROM x")[1]
+    assert check(node.state, "--accept-loss") == []
+    assert column(node, "x", "v") == ["7000", "7001", "7003", "7004"]
 
 
 def retention_and_deletes_are_no_loss(node):
@@ -343,6 +359,7 @@ def open_day_is_repaired_with_its_tail(node):
             spoil(day)
             assert check(node.state, "--repair") == [("lost", day.name)]
     assert node.end(process) == 0
+    assert check(node.state, "--accept-loss") == []
     assert len(column(node, "x", "v")) == 1604
 
 
@@ -425,7 +442,8 @@ def interrupted_repair_destroys_and_hides_nothing(node):
 CASES = (
     interrupted_repair_destroys_and_hides_nothing,
     damaged_segment_is_reported_and_repaired,
-    repair_keeps_what_queries_could_read,
+    a_download_that_meets_damage_does_not_end,
+    repair_keeps_the_readable_rows,
     any_deleted_file_is_missed,
     compaction_goes_around_a_file_that_can_be_restored,
     slow_copy_has_a_gap,

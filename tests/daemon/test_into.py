@@ -140,13 +140,13 @@ def a_damaged_source_is_not_renamed(node):
     start(node, FEW).stop()
     path = segments(node, "a")[0]
     intact = path.read_bytes()
-    rename = f"SELECT * FROM a; {COPY}; DROP MEASUREMENT a"
+    rename = f"{COPY}; DROP MEASUREMENT a"
     for damage in (
         lambda: path.write_bytes(intact[:60] + bytes(4) + intact[64:]),
         path.unlink,
     ):
         damage()
-        assert "cannot read all of its source" in command(node.state, rename)
+        assert f"{path.name}: rows of" in command(node.state, rename)
     path.write_bytes(intact)
     assert len(command(node.state, "SELECT * FROM a")) == 2
 
@@ -298,6 +298,20 @@ def a_wrong_clock_costs_bounded_work(node):
     assert run_once(node, NOON + 3 * 3600) == (1, [(0, 0), (1, 1), (2, 2)])
 
 
+def a_loss_delays_or_skips_only_its_runs(node):
+    start_hourly(node, (0,))
+    for hour in (0, 24):
+        start(node, f"a v=7 {NOON + hour * 3600 + 1}", time_s=NOON).stop()
+    path = segments(node, "a")[1]
+    kept = path.rename(node.folder / "kept")
+    assert run_once(node, NOON + 3600)[1] == [] and path.name in node.said
+    kept.rename(path)
+    assert run_once(node, NOON + 3600) == (1, [(0, 7)])
+    path.unlink()
+    assert run_once(node, NOON + 25 * 3600)[1] == [(0, 7), (24, 7)]
+    assert "skips its runs from 2026-12-20T14:00:00Z to 2026-12-21T00:59" in node.said
+
+
 def days_follow_the_local_clock(node):
     midnight = 1792792800  # in Berlin, on the day before that of 25 hours
     lines = "\n".join(f"a v=1 {midnight + hour * 3600}" for hour in range(100))
@@ -338,6 +352,7 @@ def failures_are_reported(node):
 
 CASES = [
     a_wrong_clock_costs_bounded_work,
+    a_loss_delays_or_skips_only_its_runs,
     a_large_copy_ignores_the_query_limits,
     failures_are_reported,
     rows_reach_the_holder_of_the_claim,

@@ -23,6 +23,7 @@ from harness import (
     stamp,
     wait_until,
 )
+from influx_recorder import Influx, segments
 
 HEAD = "time,v\n"
 # The locks of release 0.7, which cover the whole file.
@@ -214,6 +215,36 @@ def logged_rows_on_a_share_are_read_and_recovered(node):
     assert not disk.refusal.exists()
 
 
+def a_recorder_on_a_share_is_queried_backed_up_and_changed(node):
+    disk = Disk(node, True)
+    server = Influx(node, "--stdin", "x", "--sync", "10ms", REFUSED_IO=str(disk.refusal),
+                    preload=named_library("mandatory_locks"))
+    server.process.write(HEAD + rows(range(5)))
+    padded = "".join(f'big s="{"x" * 50000}" {NOON + i}\n' for i in range(45))
+    for text in (f"m v=1 {NOON}\nm v=2 {NOON + 1}", padded, f"m v=4 {NOON + 2}"):
+        assert server.write(text).status == 204
+    node.wait_for(lambda: segments(node, "m") and node.has_safe("x", 5))
+
+    def run(line, *words):
+        done = run_program("qres", *line.split(), *words, cwd=disk.root,
+                           env=disk.environment)
+        assert done.returncode == 0, done
+        return done.stdout
+
+    own = f"--state {node.state}"
+    run(f"query {own} --influxql", f"DELETE FROM m, x WHERE time = {NOON}s")
+    node.wait_for(lambda: "DELETE" in server.process.log)
+    run(f"backup {own} copy")
+    run(f"check {own}")
+    for state in (own, "--state copy"):
+        assert run(f"query {state} x") == HEAD + rows(range(1, 5))
+        assert run(f"query {state} --influxql", "SELECT sum(v) FROM m").endswith(",6\n")
+    answer = server.ask("GET", "/query?q=SELECT+sum(v)+FROM+m").json()
+    assert answer["results"][0]["series"][0]["values"][0][1] == 6, answer
+    server.stop()
+    assert not disk.refusal.exists(), "a lock covered bytes that are used"
+
+
 CASES = (
     twenty_writers_lose_no_row,
     a_waiting_writer_follows_a_replaced_file,
@@ -222,6 +253,7 @@ CASES = (
     a_writer_excludes_writers_of_both_releases_but_no_reader,
     corrections_can_be_made_and_undone,
     logged_rows_on_a_share_are_read_and_recovered,
+    a_recorder_on_a_share_is_queried_backed_up_and_changed,
 )
 
 if __name__ == "__main__":

@@ -973,8 +973,8 @@ def passes_a_damaged_file(node: Node) -> None:
     assert path.read_bytes() == content
     done = run_program("qres", "query", "--state", node.state, "x")
     assert done.returncode != 0 and path.name in done.stderr, done
-    assert len(done.stdout.splitlines()) == 5, done.stdout
-    path.unlink()
+    assert not done.stdout, done.stdout
+    node.qres("check", "--state", node.state, "--accept-loss", check=True)
     assert node.rows() == ["c1,c2", *count(5, 9).split()]
 
 

@@ -94,8 +94,7 @@ def leave_tail(node, time_s=T0):
 def lost_rollup(node):
     rollup = retain_rollup(node)
     for _ in harm_in_turn(node, f"rollups/m/{rollup.name}"):
-        rows, warning = count(node.state)
-        assert rows == 90 or rollup.name in warning, (rows, warning)
+        assert rollup.name in count(node.state)[1]
         run_on(node, 5, "--tend")
     values(node.state, "DROP MEASUREMENT m")
     assert check(node.state) == []

@@ -223,12 +223,19 @@ static int scan_spans(struct span_scan *scan, struct stream_snapshot *snapshot,
         request->hold_ms == 0 ? ALL_TIME.first
                               : ns_add(range.first, -request->hold_ms * MS_NS),
         range.first - 1};
+    int64_t day_ns = divide_down(earlier.last, DAY_NS) * DAY_NS;
+    const struct ns_range parts[] = {{day_ns, INT64_MAX},
+                                     {INT64_MIN, day_ns - 1}};
     int64_t end_ms;
 
     scan->sink = (struct row_sink){select_span_key, put_earlier_row,
                                    .find_needed = find_newer_times};
-    RETURN_IF_ERROR(
-        stream_snapshot_read(snapshot, earlier, ROWS_NEWEST_FIRST, rows));
+    /* The same day usually has a row, and then older damage does not matter. */
+    for (unsigned i = 0; i < 2 && !scan->sink.is_complete; i++) {
+        RETURN_IF_ERROR(stream_snapshot_read(snapshot,
+                                             ns_range_clip(earlier, parts[i]),
+                                             ROWS_NEWEST_FIRST, rows));
+    }
     /* A lost row after the one that was found would have replaced its value. */
     RETURN_IF_ERROR(stream_snapshot_require(
         snapshot,
