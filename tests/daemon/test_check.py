@@ -135,17 +135,21 @@ def damaged_segment_is_reported_and_repaired(node):
 
 
 def a_download_that_meets_damage_does_not_end(node):
-    spoil(store_months(node)[2])
+    """Only the values are damaged, so the earlier days are sent first."""
+    rows = (f"{stamp(T0 + 4 * i)},{i**5 % 999983}\n" for i in range(DAY_S // 2))
+    assert node.record("time,v\n" + "".join(rows), *QUIET) == 0
+    spoil(node.state / "archive/x/2025-06-02.qres", 0.7)
     server = Influx(node, *QUIET)
     try:
-        server.ask("GET", "/api/v1/streams/m/samples")
-        raise AssertionError("the download looks complete")
+        answer = server.ask("GET", "/api/v1/streams/x/samples")
+        raise AssertionError(f"the download looks complete: {answer.status}")
     except http.client.IncompleteRead as error:
-        assert MONTH < error.partial.count(b"\n") <= 1 + 2 * MONTH
-    assert "rows of 2025-08-02 are damaged" in ask(server, "SELECT v FROM m")[0]["error"]
+        assert error.partial.startswith(b"time,v\n2025-06-01")
+    (result,) = ask(server, "SELECT v FROM x")
+    assert "series" in result and "2025-06-02 are damaged" in result["error"]
     server.stop()
-    output = node.folder / "m.csv"
-    done = run_program("qres", "query", "--state", node.state, "m", "-o", output)
+    output = node.folder / "x.csv"
+    done = run_program("qres", "query", "--state", node.state, "x", "-o", output)
     assert done.returncode == 4 and not output.exists(), done
 
 

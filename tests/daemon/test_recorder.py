@@ -974,7 +974,7 @@ def passes_a_damaged_file(node: Node) -> None:
     done = run_program("qres", "query", "--state", node.state, "x")
     assert done.returncode != 0 and path.name in done.stderr, done
     assert not done.stdout, done.stdout
-    node.qres("check", "--state", node.state, "--accept-loss", check=True)
+    assert node.qres("check", "--state", node.state, "--accept-loss").returncode == 0
     assert node.rows() == ["c1,c2", *count(5, 9).split()]
 
 

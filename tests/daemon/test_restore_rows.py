@@ -210,8 +210,8 @@ def part_of_a_lost_day_does_not_hide_the_loss(node):
     qres(node, "restore", "x", *span(0, 3600))
     qres(node, "backup", status=1)
     qres(node, "restore", "x")
-    assert len(table(node, "x")) == 120
     qres(node, "check", "--repair", "--accept-loss")
+    assert len(table(node, "x")) == 120
     qres(node, "backup")
 
 

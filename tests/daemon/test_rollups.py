@@ -153,6 +153,7 @@ def end_with_their_rows_by_default(node):
     maintain(node, 3)
     assert [path.stat().st_size > 0 for path in rollups(node)] == [False, True] * 2
     sources(node)[1].unlink()
+    assert node.qres("check", "--state", node.state, "--accept-loss").returncode == 0
     assert values(node.state, "SELECT count(v) FROM m") == [[48]]
     expire(node, 9, "--keep-days", "5")
     assert len(rollups(node)) == 1

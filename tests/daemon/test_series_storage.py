@@ -189,7 +189,7 @@ def damaged_definition_loses_no_other_record(node):
     assert log.read_bytes().count(b"d=first") == 3
     log.write_bytes(log.read_bytes().replace(b"d=first", b"d=wrong", 2))
     Influx(node).stop()
-    node.qres("check", "--state", node.state, "--accept-loss", check=True)
+    assert node.qres("check", "--state", node.state, "--accept-loss").returncode == 0
     assert column(node, "m", "d") == ["first"] * 4
     assert column(node, "m", "v") == ["2", "3", "4", "5"]
 

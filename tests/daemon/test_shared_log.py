@@ -61,13 +61,15 @@ def damage_is_reported_and_later_rows_survive(node):
     log = node.state / "wal/0.wal"
     log.write_bytes(log.read_bytes().replace(b",7002", b",7992"))
     del rows[3]
-    for words in (("query", "--state", node.state, "x"), ("cat", node.state / "archive/x")):
+    query = ("query", "--state", node.state)
+    for words in ((*query, "x"), (*query, "--influxql", "SELECT v FROM x"),
+                  ("cat", node.state / "archive/x")):
         done = node.qres(*words)
         assert done.returncode == 4 and "wal/0.wal: rows of" in done.stderr, done
     assert node.record("") == 0
     assert "wal/0.wal is damaged" in node.said, node.said
     assert [path.name for path in log.parent.glob("[!9]*")] == ["0.wal.damaged"]
-    node.qres("check", "--state", node.state, "--accept-loss", check=True)
+    qres("check", "--state", node.state, "--accept-loss")
     assert node.query("x") == rows
 
 
@@ -105,7 +107,7 @@ def rows_after_a_truncated_log_are_kept(node):
         for count in (5 + 2 * i, 6 + 2 * i):
             rows.append(f"{HOUR}:00:0{count}Z,{count}")
             send(node, process, rows[-1] + "\n", count)
-        node.qres("check", "--state", node.state, "--accept-loss", check=True)
+        qres("check", "--state", node.state, "--accept-loss")
         assert node.query("x")[-2:] == rows[-2:]
     assert node.end(process) == 0
     assert node.said.count("moved or damaged") == 2, node.said

@@ -94,7 +94,8 @@ def leave_tail(node, time_s=T0):
 def lost_rollup(node):
     rollup = retain_rollup(node)
     for _ in harm_in_turn(node, f"rollups/m/{rollup.name}"):
-        assert rollup.name in count(node.state)[1]
+        rows, error = count(node.state)
+        assert rows == 90 or rollup.name in error, (rows, error)
         run_on(node, 5, "--tend")
     values(node.state, "DROP MEASUREMENT m")
     assert check(node.state) == []

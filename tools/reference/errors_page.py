@@ -78,10 +78,12 @@ EXPLANATIONS = {
         "A value does not fit the target type, or the input has an unsupported type.",
         "Convert the values, or use a wider type."),
     "QRES_E_GAP": (
-        "A warm packet depends on earlier packets that were lost.",
+        "A warm packet depends on earlier packets that were lost. Or a query of a "
+        "recorder touches lost or damaged rows.",
         "Decoding resumes at the next cold (self-contained) packet. Send cold "
         "[packets](../guides/radio-formats.md#send-packets) more often on a lossy "
-        "link."),
+        "link. For a query, [restore the rows or accept their loss]"
+        "(../guides/recovery.md#check-a-recorder)."),
     "QRES_E_DUPLICATE": (
         "The packet has already been received.", "Discard the packet."),
     "QRES_E_LATE": (

@@ -9,31 +9,16 @@
 
 #include "damage_report.h"
 #include "file_dataset_private.h"
-#include "file_wal.h"
 #include "state_file.h"
-
-/* The rows of the last hour are only in the logs. */
-static int list_log_damage(const char *state, struct damage_list *found) {
-    struct shared_log_selection logs = {0};
-    struct damage_report report;
-
-    (void)shared_log_select(state, &logs, NULL, NULL, &(struct fault){0});
-    return damage_report_of_error(&logs.damage, &report)
-               ? ARRAY_PUSH(found, report)
-               : QRES_OK;
-}
 
 /* Only the start of a pattern is compared, so it may select too many days. */
 static int find_first_loss(const char *state, const char *stream,
                            const char *pattern, struct fault *loss) {
-    const struct loss_search search = {state, stream,
-                                       .last_day = DAMAGE_LAST_DAY};
+    const struct loss_search search = {
+        state, stream, .last_day = DAMAGE_LAST_DAY, .has_tails = true};
     struct damage_list found = {0};
     int result = stream_losses_list(&search, &found);
 
-    if (result == QRES_OK) {
-        result = list_log_damage(state, &found);
-    }
     for (size_t i = 0; i < found.count; i++) {
         if (found.items[i].first_day == 0 ||
             strncmp(platform_base_name(found.items[i].file), pattern,

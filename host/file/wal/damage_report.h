@@ -125,6 +125,7 @@ struct loss_search {
     uint32_t first_day;
     uint32_t last_day;
     bool needs_rollups; /* those of expired rows */
+    bool has_tails;     /* whose latest rows are in the logs; or may have */
 };
 
 /* Appends its missing day files. */

@@ -196,6 +196,17 @@ static bool is_at_or_below(const char *file, const char *directory) {
            (file[size] == '/' || file[size] == '\0');
 }
 
+/* Readers of a tail skip damaged records, because recovery is one of them. */
+static int add_log_damage(const char *state, struct damage_list *found) {
+    struct shared_log_selection logs = {.kind = SHARED_LOG_TABLE};
+    struct damage_report report;
+
+    (void)shared_log_select(state, &logs, NULL, NULL, &(struct fault){0});
+    return damage_report_of_error(&logs.damage, &report)
+               ? ARRAY_PUSH(found, report)
+               : QRES_OK;
+}
+
 int stream_losses_list(const struct loss_search *search,
                        struct damage_list *found) {
     /* A log, or an unreadable report, can concern any stream. */
@@ -207,6 +218,9 @@ int stream_losses_list(const struct loss_search *search,
     struct damage_list all = {0};
     int result = day_manifest_report(search, found);
 
+    if (result == QRES_OK && search->has_tails) {
+        result = add_log_damage(search->state, found);
+    }
     for (size_t i = 0; i < count; i++) {
         (void)manifest_find_missed(search->state, places[i], search->first_day,
                                    search->last_day, found);

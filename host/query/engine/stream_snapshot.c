@@ -10,6 +10,7 @@
 #include "series_losses.h"
 #include "series_scan.h"
 #include "series_store.h"
+#include "state_file.h"
 #include "stream_snapshot.h"
 
 /* Reading a rollup takes about as long as reading so many rows per hour. */
@@ -225,6 +226,10 @@ static int list_losses(struct snapshot_opening *opening,
     int result = QRES_OK;
 
     search.needs_rollups = opening->originals == NULL;
+    for (size_t i = snapshot->paths.count; i-- > 0 && !search.has_tails;) {
+        search.has_tails =
+            platform_exists(STATE_PATH("%s-tail", snapshot->paths.paths[i]));
+    }
     if (series->list.directory == NULL) {
         series = &own;
         result = series_snapshot_open(&own, request, opening->fault);
