@@ -98,6 +98,9 @@ def harm_the_second_day(node, original, key):
         third_s = T0 + 2 * DAY_S
         assert read_spans(server, key, T0, T0 + DAY_S) == COUNT, label
         assert read_spans(server, key, third_s + 72, third_s + DAY_S) == COUNT - 1
+        lists = urlencode({"q": "SHOW FIELD KEYS; SHOW SERIES", "names": "streams"})
+        fields, keys = server.ask("GET", "/api/v1/query?" + lists).json()["results"]
+        assert fields["series"][0]["values"] == [["v", "float"]] and "series" in keys
         errors = [*read_everywhere(node, server, T0, third_s + DAY_S),
                   *read_everywhere(node, server, third_s - 72, third_s + DAY_S),
                   # The value at its start is that of the lost day.

@@ -189,6 +189,24 @@ def test_deleted_rows(directory):
 
 
 @posix_only("qresd")
+def test_lost_rows(directory):
+    for day in range(2):
+        times = range(1735689600 + 86400 * day, 1735689600 + 86400 * day + 2000)
+        for stream, head, row in (("table", "time,n\n", "{},1\n"),
+                                  ("lines", "", "air,k=a n=1 {}\n")):
+            with recorder(directory, stream) as process:
+                process.stdin.write(head + "".join(map(row.format, times)))
+    archive = directory / "archive"
+    for files in ("table/*.qres", "air/series/*.qres"):
+        min(archive.glob(files)).unlink()
+    for read, name in ((qres.open, "table"), (qres.open, "table/*.qres"),
+                       (qres.read_dask, "table"), (qres.read_dask, "air")):
+        with raises(qres.DataError, "rows of 2025-01-01 are missing"):
+            read(archive / name)
+    assert len(computed(qres.read_dask(archive / "air", start="2025-01-02"))) == 2000
+
+
+@posix_only("qresd")
 def test_central_archive_of_several_sites(directory):
     with subprocess.Popen(
             [Path(sys.argv[2]).with_name("qresd"), "--state", directory, "--http", "0",

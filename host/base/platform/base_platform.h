@@ -127,7 +127,7 @@ void platform_hint_filling(void *buffer, size_t size);
  * Locks are advisory and end when the descriptor is closed. EAGAIN means that
  * the lock is taken. Released programs use both flock and fcntl locks, which do
  * not exclude each other, so each file must keep its kind. On an SMB share,
- * only TRY and TRY_RECORD leave the file readable and writable for others.
+ * an exclusive lock of a writable descriptor covers none of the data.
  */
 enum platform_lock {
     PLATFORM_LOCK_WAIT,       /* flock, exclusive */

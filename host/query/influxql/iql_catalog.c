@@ -463,8 +463,11 @@ static int open_snapshots(struct iql_query *query,
                                       .is_for_keys = catalog->is_for_keys,
                                       .pins_files = i < PINNING_STREAM_MAX},
             &query->control));
-        RETURN_IF_ERROR(stream_snapshot_require(&snapshots->items[i], range,
-                                                &query->control));
+        /* The dashboard requires the remaining keys to chart intact ranges. */
+        if (!catalog->is_for_keys || !query->request->names_streams) {
+            RETURN_IF_ERROR(stream_snapshot_require(&snapshots->items[i], range,
+                                                    &query->control));
+        }
     }
     return QRES_OK;
 }
