@@ -55,7 +55,7 @@ static bool touches_range(const char *state, const struct damage_report *loss,
             find_shown_offset(state, loss->file, zone, utc.first);
 
         shown = join_shifted(shown, offset_ns);
-        /* Before the zone was set, rows were filed by the day that they show. */
+        /* Rows from before the zone was set are in the day that they show. */
         utc = join_shifted(utc, zone != NULL ? -offset_ns : 0);
     }
     return query_range_overlaps(range,
