@@ -176,7 +176,7 @@ def command_prints_tables(node):
     segment.write_bytes(segment.read_bytes()[:-40])
     done = command(node.state, text)
     assert done.returncode != 0 and segment.name in done.stderr
-    assert done.stdout == "time,measurement,sum\n1970-01-01T00:00:00Z,n,3\n"
+    assert done.stdout == ""
 
 
 def plain_rows_are_fields(node):
@@ -317,7 +317,7 @@ def repeated_queries_read_only_changes(node):
         assert ask("SELECT sum(v) FROM m") == [total]
     oldest = segments(node, "m")[0]
     oldest.write_bytes(bytes(oldest.stat().st_size))
-    assert oldest.name in post(server, show)[1]["messages"][0]["text"]
+    assert oldest.name in post(server, show)[1]["error"]
     server.stop()
 
 

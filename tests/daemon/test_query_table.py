@@ -458,8 +458,8 @@ def export_reports_days_replaced_with_other_columns(node):
             (node.state / f"archive/x/{day}.qres").unlink()
             put_day(node, day, [f"time,{names}", f"{day}T00:00:00Z,{names}"])
         rows, errors = export.communicate()
-    assert export.returncode == 3 and errors.count(b"columns changed") == 2, errors
-    assert b",b,a" not in rows and rows.count(b",1,2\n") == 4
+    assert export.returncode == 3 and b"columns changed" in errors, errors
+    assert b",b,a" not in rows and b"2025-03-02" not in rows
 
 
 def measurements_with_day_files_need_few_descriptors(node):

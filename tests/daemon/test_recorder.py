@@ -997,6 +997,7 @@ def passes_damaged_state(node: Node) -> None:
     assert node.end(process) != 0
     assert "the saved read position is corrupt" in node.said, node.said
     assert "a new one: its write-ahead log was deleted" in node.said, node.said
+    assert node.qres("check", "--state", node.state, "--accept-loss").returncode == 0
     assert node.rows()[1:] == count(30, 40).split()
     assert node.record("50,1\n") == 0
     assert node.rows()[1:] == [*count(30, 40).split(), "50,1"]
@@ -1015,6 +1016,7 @@ def names_columns_again_where_its_file_is_gone(node: Node) -> None:
         file.write(count(30, 700))
     node.wait_for(path.exists)
     node.shut_down(process)
+    assert node.qres("check", "--state", node.state, "--accept-loss").returncode == 0
     assert node.rows() == ["a,b", *count(30, 700).split()]
 
 

@@ -516,8 +516,8 @@ static int refuse_empty_listing(const struct path_lister *lister,
 }
 
 /* Checks each directory of the files from `first` on. */
-static int check_streams(const struct path_lister *lister, const char *place,
-                         size_t first) {
+static int check_listed_streams(const struct path_lister *lister,
+                                const char *place, size_t first) {
     struct qres_dataset *dataset = lister->dataset;
     const char *pattern =
         lister->origin == DATASET_PATTERN ? dataset_last_name(place) : "";
@@ -565,7 +565,7 @@ static int add_listing(struct path_lister *lister, const char *place,
     if (dataset->files.count != first) {
         RETURN_IF_ERROR(select_files(lister, place, first));
     }
-    RETURN_IF_ERROR(check_streams(lister, place, first));
+    RETURN_IF_ERROR(check_listed_streams(lister, place, first));
     /* A caller that unpacks an archive lists the unread members afterwards. */
     if (dataset->files.count != first ||
         (input->listed_in != NULL && first != 0 &&

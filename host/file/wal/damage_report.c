@@ -19,13 +19,13 @@
 const char *const damage_kind_names[DAMAGE_KIND_COUNT] = {"damaged", "missing",
                                                           "lost"};
 
-static uint32_t read_digits(const char *text) {
+static uint32_t read_day_digits(const char *text) {
     return (uint32_t)strtoul(text, NULL, 10);
 }
 
 uint32_t archive_day_number(const char *date) {
-    return read_digits(date) * 10000 + read_digits(date + 5) * 100 +
-           read_digits(date + 8);
+    return read_day_digits(date) * 10000 + read_day_digits(date + 5) * 100 +
+           read_day_digits(date + 8);
 }
 
 static void find_report_days(struct damage_report *report) {
@@ -33,8 +33,8 @@ static void find_report_days(struct damage_report *report) {
 
     name = name != NULL && strchr(name, '.') != NULL ? name + 1 : "";
     if (strspn(name, "0123456789") == 8 && name[8] == '-') {
-        report->first_day = read_digits(name);
-        report->last_day = read_digits(name + 9);
+        report->first_day = read_day_digits(name);
+        report->last_day = read_day_digits(name + 9);
     } else if (strspn(name, "0123456789-") == 10 && name[4] == '-') {
         report->first_day = report->last_day = archive_day_number(name);
     }
