@@ -217,7 +217,8 @@ def logged_rows_on_a_share_are_read_and_recovered(node):
 
 def a_recorder_on_a_share_is_queried_backed_up_and_changed(node):
     disk = Disk(node, True)
-    server = Influx(node, "--stdin", "x", "--sync", "10ms", REFUSED_IO=str(disk.refusal),
+    server = Influx(node, "--stdin", "x", "--sync", "10ms",
+                    REFUSED_IO=str(disk.refusal),
                     preload=named_library("mandatory_locks"))
     server.process.write(HEAD + rows(range(5)))
     padded = "".join(f'big s="{"x" * 50000}" {NOON + i}\n' for i in range(45))

@@ -1033,7 +1033,7 @@ def takes_old_files_away(node: Node) -> None:
         True, True, False, False]
     assert node.record("1,2\n", "--keep-size", "9K") == 0
     assert [(folder / name).exists() for name in names[:2]] == [True, False]
-    (folder / names[0]).unlink()
+    assert node.qres("check", "--state", node.state, "--accept-loss").returncode == 0
     assert node.rows() == ["c1,c2", "1,2", "1,2", "1,2"]
 
 
