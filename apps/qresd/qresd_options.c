@@ -114,7 +114,7 @@ static const struct cli_section help_sections[] = {
     {"Sources", "stdin follow udp post topic influx"},
     {"Configuration", "config preset show test"},
     {"Tags and timestamps",
-     "key by-name time time-zone date-order arrival-time"},
+     "key by-name time time-zone date-order decimal-mark arrival-time"},
     {"Storage and retention",
      "state sync acknowledge keep-days keep-hours-days keep-size "
      "eviction-order "

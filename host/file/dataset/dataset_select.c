@@ -327,7 +327,7 @@ static bool is_bookkeeping_file(const char *name) {
 /* See docs/reference/state-directory.md. */
 static bool describes_stream(const char *name) {
     return is_one_of(name, strlen(name),
-                     "lock owner time-zone time-columns repeated-times "
+                     "lock owner dialect time-zone time-columns repeated-times "
                      "sequence-*");
 }
 

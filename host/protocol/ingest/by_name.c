@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "number_text.h"
 #include "protocol_ingest_private.h"
 #include "text_csv.h"
 
@@ -214,7 +215,23 @@ static int begin_row(struct lines *lines, const struct named_line *named,
     return qres_buffer_put(&gathered->time, time.text, time.size);
 }
 
+/* 1,234 has a decimal comma after a number such as 1,5, or between semicolons. */
+static struct qres_cell replace_comma(struct gathered_row *gathered,
+                                      struct qres_cell cell,
+                                      char digits[QRES_SHAPE_CELL_MAX]) {
+    struct qres_number_text number;
+
+    if (!qres_cell_has(cell, ',') ||
+        !qres_number_text_read(&number, cell, true, digits) ||
+        number.unit != 0) {
+        return cell;
+    }
+    gathered->has_commas |= number.decimals != 3 || number.grouped;
+    return gathered->has_commas ? qres_cell_of(digits) : cell;
+}
+
 static int add_value(struct lines *lines, struct qres_cell cell) {
+    char digits[QRES_SHAPE_CELL_MAX];
     struct pairs *pairs = &lines->pairs;
     const struct qres_cell name = qres_buffer_view(&lines->row);
     bool is_first = lines->gathered.names.count == 0;
@@ -228,9 +245,8 @@ static int add_value(struct lines *lines, struct qres_cell cell) {
     }
     pairs->values.size--;
     cell.size = device_message_value(cell).type == SERIES_NULL ? 0 : cell.size;
-    return csv_output_next(
-        &pairs->values, is_first,
-        lines->has_commas ? csv_output_number : csv_output_cell, cell);
+    return csv_output_next(&pairs->values, is_first, csv_output_cell,
+                           replace_comma(&lines->gathered, cell, digits));
 }
 
 static int add_line(struct lines *lines, struct named_line *named,
@@ -242,8 +258,7 @@ static int add_line(struct lines *lines, struct named_line *named,
     if (result == QRES_OK) {
         result = qres_buffer_put(text, line.text, line.size);
     }
-    lines->has_commas |=
-        csv_output_has_decimal_commas(named->values, named->separator);
+    lines->gathered.has_commas |= named->separator == ';';
     for (size_t number = 1;
          result == QRES_OK &&
          qres_row_next_cell(&named->values, named->separator, &cell);
@@ -260,6 +275,9 @@ int by_name_take(struct lines *lines, struct qres_cell line, const char *now) {
 
     if (!split_line(lines, line, &named)) {
         return lines_keep_text(lines, line, now);
+    }
+    if (!lines_accepts_date(lines, named.time)) {
+        return lines_refuse(lines, line, now);
     }
     lines->named.size = 0;
     result = csv_output_name(&lines->named, named.name);

@@ -6,6 +6,7 @@
  * order take that order. Positions count in the row as it is read, which begins
  * with the time of arrival unless its first cell is a timestamp.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "base_collections.h"
@@ -130,6 +131,18 @@ static bool arrange_as_stored(struct lines *lines, size_t time) {
     return fits && missing == 0;
 }
 
+static bool is_tag_column(const struct lines *lines, struct qres_cell name) {
+    struct qres_cell tag;
+
+    for (const char *rest = lines->options->key;
+         message_key_next(&rest, &tag);) {
+        if (qres_cell_same(tag, qres_cell_bare(name))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /*
  * Tagged rows and parts omit the combined columns unless they already store
  * them. After a restart, stored columns would not be chosen again.
@@ -144,7 +157,8 @@ static int arrange_combined(struct lines *lines) {
         add_column(order, 0, qres_cell_of(column_time_name(lines))));
     for (uint32_t i = !lines->leads_with_time; i < order->cells.count; i++) {
         if (order->keeps_parts || !time_key_has(&order->combined, i) ||
-            lines_names_include(stored, order->cells.items[i])) {
+            lines_names_include(stored, order->cells.items[i]) ||
+            is_tag_column(lines, order->cells.items[i])) {
             RETURN_IF_ERROR(add_column(order, i, order->cells.items[i]));
         }
     }
@@ -153,6 +167,7 @@ static int arrange_combined(struct lines *lines) {
 
 static void reset(struct column_order *order) {
     order->head.size = 0;
+    order->fields.size = 0;
     order->positions.count = 0;
 }
 
@@ -170,9 +185,8 @@ static int choose_time(struct lines *lines, struct qres_cell row,
         lines, row, order->has_time ? *time : SIZE_MAX, key));
     order->has_time |= key->count != 0;
     order->awaits_time &= !order->has_time;
-    order->keeps_parts = !lines->is_part && !lines_has_tags(lines);
-    if (key->count == 1 && !lines_has_tags(lines) &&
-        !qres_moment_is_extended(key->format)) {
+    order->keeps_parts = !lines->is_part && lines->options->key == NULL;
+    if (key->count == 1 && !qres_moment_is_extended(key->format)) {
         *time = key->columns[0];
         memcpy(order->time_format, key->format, sizeof key->format);
         key->count = 0;
@@ -180,18 +194,6 @@ static int choose_time(struct lines *lines, struct qres_cell row,
         memcpy(order->time_format, COMBINED_FORMAT, sizeof COMBINED_FORMAT);
     }
     return QRES_OK;
-}
-
-static void check_repeated_names(struct lines *lines, size_t time) {
-    struct column_union names = {0};
-
-    if (lines_has_key(lines) && !index_names(lines, time, &names)) {
-        lines_notify_once(
-            lines, NOTICE_REPEATED_NAME,
-            "warning: the header row repeats a name, and a stream with a key "
-            "stores only its last value; give each column its own name");
-    }
-    column_union_free(&names);
 }
 
 int column_order_plan(struct lines *lines, struct qres_cell row) {
@@ -202,7 +204,6 @@ int column_order_plan(struct lines *lines, struct qres_cell row) {
     order->searched_numbers = qres_line_numbers(row, lines->separator);
     RETURN_IF_ERROR(split(order, qres_buffer_view(&lines->head)));
     RETURN_IF_ERROR(choose_time(lines, row, &time));
-    check_repeated_names(lines, time);
     reset(order);
     if (order->combined.count != 0) {
         return arrange_combined(lines);
@@ -243,6 +244,84 @@ int column_order_update(struct lines *lines, struct qres_cell row) {
     return find_time(lines, row) != 0 ? column_order_plan(lines, row) : QRES_OK;
 }
 
+/* ---- the names of fields ------------------------------------------------- */
+
+/* As in a query of table rows: c3 if it is empty, and NAME_2 if it repeats. */
+static int add_field_name(struct column_order *order, struct name_table *taken,
+                          const struct name_table *all, struct qres_cell name) {
+    uint32_t index = taken->count;
+    char text[SERIES_NAME_MAX + 32];
+    int size = name.size != 0
+                   ? snprintf(text, sizeof text, "%.*s", (int)name.size,
+                              (const char *)name.text)
+                   : snprintf(text, sizeof text, "c%u", (unsigned)index);
+
+    size = size <= SERIES_NAME_MAX ? size
+                                   : SERIES_NAME_MAX + 1; /* refused later */
+    text[size] = '\0';
+    for (unsigned number = 2;
+         name_table_find(taken, qres_cell_of(text)) != NAME_NONE ||
+         (number > 2 && name_table_find(all, qres_cell_of(text)) != NAME_NONE);
+         number++) {
+        (void)snprintf(text + size, sizeof text - (size_t)size, "_%u", number);
+    }
+    return name_table_add(taken, qres_cell_of(text)) != NAME_NONE
+               ? csv_output_next(&order->fields, index == 0, csv_output_string,
+                                 qres_cell_of(text))
+               : QRES_E_MEMORY;
+}
+
+static int list_field_names(struct lines *lines, struct qres_buffer *room,
+                            struct name_table *all, struct name_table *taken) {
+    struct column_order *order = &lines->order;
+    struct qres_cell head = qres_buffer_view(&order->head);
+    struct qres_cell name;
+
+    RETURN_IF_ERROR(line_input_to_utf8(lines, &head, &lines->input.converted));
+    for (struct qres_cell rest = head; qres_row_next_cell(&rest, ',', &name);) {
+        if (name_table_add(all, qres_cell_bare(name)) == NAME_NONE) {
+            return QRES_E_MEMORY;
+        }
+    }
+    while (qres_row_next_cell(&head, ',', &name)) {
+        name = message_trim(name);
+        RETURN_IF_ERROR(cell_unquote_into(&name, room));
+        RETURN_IF_ERROR(add_field_name(order, taken, all, name));
+    }
+    return QRES_OK;
+}
+
+int column_order_name_fields(struct lines *lines) {
+    struct column_order *order = &lines->order;
+    struct qres_buffer room = {0};
+    struct name_table all = {0};
+    struct name_table taken = {0};
+    int result;
+
+    if (order->fields.size != 0) {
+        return QRES_OK;
+    }
+    result = list_field_names(lines, &room, &all, &taken);
+    if (result == QRES_OK) {
+        struct qres_cell stored = lines->recall != NULL && lines_has_key(lines)
+                                      ? lines->recall(lines->context)
+                                      : qres_cell_of("");
+        struct qres_cell time;
+
+        (void)qres_row_next_cell(&stored, ',', &time);
+        order->stores_time =
+            lines_names_include(stored, name_table_at(&taken, 0));
+    } else {
+        order->fields.size = 0;
+    }
+    qres_buffer_free(&room);
+    name_table_free(&all);
+    name_table_free(&taken);
+    return result;
+}
+
+/* ---- each row ------------------------------------------------------------ */
+
 static struct qres_cell ordered_cell(const struct column_order *order,
                                      size_t column) {
     size_t position = order->positions.items[column];
@@ -282,6 +361,7 @@ int column_order_apply(struct lines *lines, struct qres_cell *row,
 
 void column_order_free(struct column_order *order) {
     qres_buffer_free(&order->head);
+    qres_buffer_free(&order->fields);
     ARRAY_FREE(&order->positions);
     ARRAY_FREE(&order->cells);
     qres_buffer_free(&order->row);

@@ -27,6 +27,7 @@ struct table_sample {
     struct qres_cell stored_time;  /* the name of the stream's first column */
     struct qres_cell stored;       /* and those of the others */
     bool was_combined;
+    bool excludes_stored;
     bool has_other_dates; /* than those of the chosen columns */
 };
 
@@ -44,22 +45,13 @@ static int add_sample_row(struct table_sample *sample, struct qres_cell row) {
 
 /* Adds the rows that arrived together with the current line. */
 static int add_rows_ahead(struct table_sample *sample) {
-    const struct lines *lines = sample->lines;
-    struct qres_cell text = lines->ahead;
+    struct qres_cell ahead = delimited_ahead(sample->lines);
+    struct qres_cell row;
 
-    for (size_t at = 0, rows = 1;
-         at < text.size && at < QRES_LOOK_SIZE && rows < SAMPLE_ROWS_MAX;) {
-        bool is_later = at != 0 && lines->ahead_at + at > lines->line_at;
-        struct qres_cell row = qres_line_next(text, &at);
-
-        if (!is_later || row.size == 0) {
-            continue;
-        }
-        if (text.text[at - 1] != '\n' || !delimited_is_row(lines, row)) {
-            break;
-        }
+    for (size_t rows = 1;
+         rows < SAMPLE_ROWS_MAX && delimited_next(sample->lines, &ahead, &row);
+         rows++) {
         RETURN_IF_ERROR(add_sample_row(sample, row));
-        rows++;
     }
     return QRES_OK;
 }
@@ -98,38 +90,6 @@ static bool needs_search(const struct table_sample *sample, bool has_time) {
 
 /* ---- columns that a stream cannot use ------------------------------------ */
 
-static bool is_tag_column(const struct lines *lines, struct qres_cell name) {
-    struct qres_cell tag;
-
-    for (const char *rest = lines_has_tags(lines) ? lines->options->key : NULL;
-         message_key_next(&rest, &tag);) {
-        if (qres_cell_same(tag, qres_cell_bare(name))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A file shows that such a column does not advance, but one row cannot. */
-static bool names_other_event(struct qres_cell name) {
-    char words[QRES_COLUMN_WORDS_SIZE];
-    struct qres_cell rest = {(const uint8_t *)words,
-                             qres_column_words(name, words)};
-    struct qres_cell word;
-
-    while (qres_row_next_cell(&rest, QRES_BLANKS, &word)) {
-        if (word.size != 0 &&
-            is_word_in(" last next since boot booted started reset install "
-                       "installed commissioned cal calibrated calibration "
-                       "serviced build built manufactured firmware expires "
-                       "expiry due sunrise sunset ",
-                       word)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* A part does not store the name of its timestamp column. */
 static bool was_row_time(const struct table_sample *sample, size_t column) {
     return sample->stored_time.size != 0 &&
@@ -138,54 +98,29 @@ static bool was_row_time(const struct table_sample *sample, size_t column) {
                            qres_cell_bare(sample->stored_time)));
 }
 
-/*
- * Without a full timestamp, the rule of device messages takes the date alone,
- * which merges the tagged rows of a day. A date that it could not read has
- * become a field.
- */
-static bool completes_date(const struct table_sample *sample, size_t column) {
-    struct qres_cell name = qres_cell_bare(sample->names[column]);
-    struct qres_cell cell = sample->cells.items[column];
-    char format[QRES_MOMENT_FORMAT_SIZE];
+static bool is_stored_column(const struct table_sample *sample, size_t column) {
+    struct qres_cell name = sample->names[column];
 
-    if (!lines_has_tags(sample->lines) ||
-        !(qres_cell_has(cell, ':')
-              ? row_time_names_row(name) || is_word_in(" uhrzeit ", name)
-              : is_word_in(" date datum ", name) &&
-                    is_ascii_digit(qres_cell_byte(cell, 0)) &&
-                    qres_cell_form_of(cell) != QRES_CELL_NUMBER)) {
-        return false;
-    }
-    for (size_t i = 0; i < sample->lines->columns; i++) {
-        if (row_time_parse(sample->cells.items[i], format) &&
-            !lines_names_include(sample->stored, sample->names[i])) {
-            return false;
-        }
-    }
-    return true;
+    return lines_names_include(sample->stored, name) ||
+           (lines_is_time_column(name) &&
+            lines_names_include(sample->stored,
+                                qres_cell_of(SECOND_TIME_NAME)));
 }
 
+/* A file shows whether a counter or another event advances; one row cannot. */
 static bool is_excluded(const struct table_sample *sample, size_t column) {
-    const struct lines *lines = sample->lines;
     struct qres_cell name = sample->names[column];
     struct qres_cell cell = sample->cells.items[column];
     char format[QRES_MOMENT_FORMAT_SIZE];
     bool is_timestamp = row_time_parse(cell, format);
-    bool is_stored =
-        lines_names_include(sample->stored, name) ||
-        (lines_is_time_column(name) &&
-         lines_names_include(sample->stored, qres_cell_of(SECOND_TIME_NAME)));
 
-    if (is_stored && (is_timestamp || !(sample->was_combined ||
-                                        completes_date(sample, column)))) {
-        return true;
+    if (is_stored_column(sample, column)) {
+        return is_timestamp || sample->excludes_stored;
     }
-    return is_tag_column(lines, name) ||
-           (is_timestamp &&
-            !row_time_detect(&lines->clock, name, cell, format)) ||
-           (!is_stored && !was_row_time(sample, column) &&
-            names_other_event(name) &&
-            (lines_has_tags(lines) || !column_varies(sample, column)));
+    return !was_row_time(sample, column) && !column_varies(sample, column) &&
+           (row_time_names_event(name) ||
+            (is_timestamp &&
+             !row_time_detect(&sample->lines->clock, name, cell, format)));
 }
 
 static void clear_excluded(struct table_sample *sample) {
@@ -200,6 +135,20 @@ static void clear_excluded(struct table_sample *sample) {
     }
 }
 
+/*
+ * A stream keeps its time source. Stored columns may only complete it, as a
+ * period completes the date that an earlier release chose alone.
+ */
+static bool replaces_source(const struct table_sample *sample,
+                            const struct time_key *key) {
+    for (uint32_t i = 0; i < key->count; i++) {
+        if (!is_stored_column(sample, key->columns[i])) {
+            return false;
+        }
+    }
+    return key->count != 0 && !sample->was_combined;
+}
+
 /* The time of arrival is more precise than today's date. */
 static bool is_daily_table(const struct table_sample *sample,
                            const struct time_columns *times) {
@@ -212,13 +161,13 @@ static bool is_daily_table(const struct table_sample *sample,
         (column == 0 && sample->lines->named.size != 0 &&
          qres_cell_form_of(sample->cells.items[0]) != QRES_CELL_NUMBER);
 
-    if (trial == NULL || lines_has_tags(sample->lines)) {
-        return false; /* the rule of device messages decides */
+    if (trial == NULL) {
+        return false;
     }
     return was_row_time(sample, column) || sample->was_combined ||
-           (is_evident && (trial->distinct > 1 ||
-                           llabs(series_seconds(trial->low) -
-                                 sample->lines->clock.now_s) > RECENT_S));
+           trial->distinct > 1 ||
+           (is_evident && llabs(series_seconds(trial->low) -
+                                sample->lines->clock.now_s) > RECENT_S);
 }
 
 static bool suits_stream(const struct table_sample *sample,
@@ -412,11 +361,9 @@ static bool recall_reading(struct table_sample *sample, struct qres_cell saved,
         if (!parse_reading(sample, qres_line_next(saved, &at), &reading.key)) {
             continue;
         }
-        if (lines_follow_dates(sample->lines,
-                               sample->cells.items[reading.key.columns[0]])) {
-            (void)qres_date_reorder(reading.key.format,
-                                    sample->lines->dates.order);
-        }
+        lines_order_date(sample->lines,
+                         sample->cells.items[reading.key.columns[0]],
+                         reading.key.format);
         time_reading_run(&reading, &cells, TIME_SAMPLE_ROWS);
         if (reading.invalid <= reading.rows / 2) {
             *key = reading.key;
@@ -430,8 +377,7 @@ static bool recall_reading(struct table_sample *sample, struct qres_cell saved,
 /* The first rows of a later run or request may be too few to show a reading. */
 static int recall_or_search(struct table_sample *sample, const char *setting,
                             struct time_key *key) {
-    const struct message_options *options = sample->lines->options;
-    const char *path = options != NULL ? options->readings_path : NULL;
+    const char *path = sample->lines->options->readings_path;
     struct qres_buffer saved = {0};
     struct time_key kept = {0};
     bool suits = path != NULL &&
@@ -445,6 +391,12 @@ static int recall_or_search(struct table_sample *sample, const char *setting,
     }
     result = suits && setting == NULL ? QRES_OK
                                       : search_sample(sample, setting, key);
+    if (result == QRES_OK && setting == NULL && replaces_source(sample, key)) {
+        key->count = 0;
+        sample->excludes_stored = true;
+        clear_excluded(sample);
+        result = search_sample(sample, NULL, key);
+    }
     if (kept.count != 0 && (suits || !qres_moment_is_extended(key->format)) &&
         (setting == NULL || key->count == 0 ||
          time_key_same_columns(key, &kept))) {
@@ -467,7 +419,7 @@ const char *column_time_name(const struct lines *lines) {
 static int choose_columns(struct table_sample *sample, size_t evident,
                           struct time_key *key) {
     struct lines *lines = sample->lines;
-    const char *setting = lines->options != NULL ? lines->options->time : NULL;
+    const char *setting = lines->options->time;
 
     if (evident != SIZE_MAX &&
         (setting != NULL || row_time_names_row(sample->names[evident]))) {
@@ -517,8 +469,7 @@ int column_time_choose(struct lines *lines, struct qres_cell row,
     int result;
 
     key->count = 0;
-    if (lines_use_arrival(lines) || lines->skips_time_search ||
-        lines->columns < 2 ||
+    if (lines_use_arrival(lines) || lines->columns < 2 ||
         lines->order.cells.count != first + lines->columns) {
         return QRES_OK;
     }
@@ -540,6 +491,73 @@ int column_time_choose(struct lines *lines, struct qres_cell row,
 }
 
 /* ---- each row ------------------------------------------------------------ */
+
+/* The cell of a row at a position in lines->head. */
+static struct qres_cell cell_at(const struct lines *lines, struct qres_cell row,
+                                size_t position) {
+    struct qres_cell cell = qres_cell_of("");
+
+    for (size_t i = !lines->leads_with_time; i <= position; i++) {
+        if (!qres_row_next_cell(&row, lines->separator, &cell)) {
+            return qres_cell_of("");
+        }
+    }
+    return time_cell_trim(lines_trim(cell));
+}
+
+/* The dates of the rows at hand with their times of day, below their name. */
+static int list_dates(const struct lines *lines, struct qres_cell row,
+                      size_t position, struct qres_buffer *table) {
+    const struct time_key *combined = &lines->order.combined;
+    struct qres_cell ahead = delimited_ahead(lines);
+    struct qres_cell head = qres_buffer_view(&lines->head);
+    struct qres_cell name = qres_cell_of("");
+
+    for (size_t i = 0; i <= position; i++) {
+        (void)qres_row_next_cell(&head, ',', &name);
+    }
+    RETURN_IF_ERROR(
+        csv_output_raw(table, name.size != 0 ? name : qres_cell_of("time")));
+    do {
+        struct qres_cell clock = combined->count > 1
+                                     ? cell_at(lines, row, combined->columns[1])
+                                     : qres_cell_of("");
+
+        RETURN_IF_ERROR(csv_output_plain(table, "\n"));
+        RETURN_IF_ERROR(
+            csv_output_string(table, cell_at(lines, row, position)));
+        if (qres_cell_has(clock, ':') && !qres_cell_has(clock, ',')) {
+            RETURN_IF_ERROR(csv_output_plain(table, " "));
+            RETURN_IF_ERROR(csv_output_raw(table, clock));
+        }
+    } while (delimited_next(lines, &ahead, &row));
+    return csv_output_plain(table, "\n");
+}
+
+int column_time_check_date(struct lines *lines, struct qres_cell row) {
+    const struct column_order *order = &lines->order;
+    struct stream_dialect *dialect = lines->options->dialect;
+    struct qres_cell cell;
+    size_t position;
+
+    if (!order->has_time || order->positions.count == 0) {
+        return QRES_OK;
+    }
+    position = order->combined.count != 0 ? order->combined.columns[0]
+                                          : order->positions.items[0];
+    cell = cell_at(lines, row, position);
+    if (stream_dialect_needs_survey(dialect, cell)) {
+        struct qres_buffer table = {0};
+        int result = list_dates(lines, row, position, &table);
+
+        if (result == QRES_OK) {
+            result = stream_dialect_survey(dialect, qres_buffer_view(&table));
+        }
+        qres_buffer_free(&table);
+        RETURN_IF_ERROR(result);
+    }
+    return lines_accepts_date(lines, cell) ? QRES_OK : QRES_E_DATA;
+}
 
 static bool read_key_cells(const struct time_key *key,
                            const struct qres_cell *cells,
@@ -621,9 +639,7 @@ int column_time_combine(struct lines *lines, struct qres_cell *time) {
                              lines_trim(order->cells.items[key->columns[i]]))
                        : qres_cell_of("");
     }
-    if (lines_follow_dates(lines, cells[0])) {
-        (void)qres_date_reorder(key->format, lines->dates.order);
-    }
+    lines_order_date(lines, cells[0], key->format);
     if (read_key_cells(key, cells, &moment) ||
         read_finer_clock(lines, cells, &moment)) {
         column_time_follow(lines, key, cells, moment.clock_ns);

@@ -1,5 +1,5 @@
 /*
- * csv_output.c: quotes cells and converts decimal commas.
+ * csv_output.c: quotes the cells of recorded rows.
  *
  * Module: protocol/ingest.
  */
@@ -92,45 +92,4 @@ int csv_output_name(struct qres_buffer *out, struct qres_cell name) {
 
     csv_output_replace_breaks(out, from);
     return result;
-}
-
-bool csv_output_ungroup(struct qres_cell cell, char out[QRES_SHAPE_CELL_MAX]) {
-    struct qres_number_text number;
-
-    return qres_number_text_read(&number, cell, true, out) && number.grouped &&
-           number.unit == 0 && !number.lead;
-}
-
-int csv_output_number(struct qres_buffer *out, struct qres_cell cell) {
-    size_t comma = qres_cell_decimal_comma(cell);
-
-    if (comma == 0) {
-        char plain[QRES_SHAPE_CELL_MAX];
-
-        return qres_cell_has(cell, ',') && csv_output_ungroup(cell, plain)
-                   ? csv_output_plain(out, plain)
-                   : csv_output_cell(out, cell);
-    }
-    RETURN_IF_ERROR(qres_buffer_put(out, cell.text, cell.size));
-    out->data[out->size - cell.size + comma] = '.';
-    return QRES_OK;
-}
-
-/*
- * Semicolons are used where commas are decimal marks. With other separators
- * 1,234 may be a thousand and more: another cell has to tell, as 1,5 does.
- */
-bool csv_output_has_decimal_commas(struct qres_cell row, uint8_t separator) {
-    struct qres_cell cell;
-    bool is_found = separator == ';';
-    bool may_be = separator != ',' && memchr(row.text, ',', row.size) != NULL;
-
-    while (!is_found && may_be && qres_row_next_cell(&row, separator, &cell)) {
-        size_t comma;
-
-        cell = qres_cell_trim(cell, "", " ");
-        comma = qres_cell_decimal_comma(cell);
-        is_found = comma != 0 && cell.size - comma != 4;
-    }
-    return is_found;
 }

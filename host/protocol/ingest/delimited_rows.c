@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "number_text.h"
 #include "protocol_ingest_private.h"
 #include "text_csv.h"
 
@@ -82,99 +81,86 @@ bool delimited_is_row(const struct lines *lines, struct qres_cell line) {
                QRES_LINE_ROW;
 }
 
-/* ---- rows ---------------------------------------------------------------- */
+struct qres_cell delimited_ahead(const struct lines *lines) {
+    struct qres_cell text = line_input_ahead(lines);
+    size_t at = 0;
 
-/* Warns of numbers that a query would misread. */
-static void check_number_form(struct lines *lines, struct qres_cell line,
-                              struct qres_cell cell) {
-    char room[QRES_SHAPE_CELL_MAX];
-    struct qres_cell negative =
-        qres_number_text_lead_sign(cell, (uint8_t *)room);
-
-    if (negative.text != cell.text && lines->named.size != 0 &&
-        qres_cell_form_of(negative) == QRES_CELL_NUMBER) {
-        lines_notify_once(lines, NOTICE_NEGATIVE_FORM,
-                          "warning: numbers such as (1.5) and 1.5- are stored "
-                          "as text; send negative numbers as -1.5");
-    } else if (lines->has_commas && cell.size > 4 &&
-               cell.text[cell.size - 4] == '.' &&
-               csv_output_ungroup(cell, room) && qres_cell_has(line, ',')) {
-        lines_notify_once(lines, NOTICE_THOUSANDS,
-                          "warning: the point in numbers such as 1.234 is read "
-                          "as a decimal point, although the row has commas; "
-                          "send numbers without thousands separators");
+    while (text.size != 0 && !is_byte_in(text.text[text.size - 1], "\r\n")) {
+        text.size--;
     }
+    if (text.size == 0) {
+        return text;
+    }
+    (void)qres_line_next(text, &at);
+    return qres_cell_after(text, at);
 }
 
-/* Writes the row that matches lines->head to lines->row. */
+bool delimited_next(const struct lines *lines, struct qres_cell *ahead,
+                    struct qres_cell *row) {
+    while (ahead->size != 0) {
+        size_t at = 0;
+
+        *row = qres_line_next(*ahead, &at);
+        if (row->size != 0 &&
+            qres_line_classify(*row, lines->separator) < QRES_LINE_LIKELY_ROW &&
+            qres_row_count_cells(*row, lines->separator) > 1) {
+            return false; /* it may be another header row */
+        }
+        *ahead = qres_cell_after(*ahead, at);
+        if (row->size != 0 && fits_table(lines, *row)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- rows ---------------------------------------------------------------- */
+
+/*
+ * Writes the row that matches lines->head to lines->row. Readers of a day file
+ * decide the numbers between commas themselves.
+ */
 static int write_cells(struct lines *lines, struct qres_cell line,
                        const char *time) {
-    struct qres_buffer *row = &lines->row;
-    bool is_first = lines->leads_with_time;
     struct qres_cell rest = line;
     struct qres_cell cell;
 
-    lines->has_commas |= csv_output_has_decimal_commas(line, lines->separator);
-    row->size = 0;
-    RETURN_IF_ERROR(csv_output_plain(row, is_first ? "" : time));
-    for (; qres_row_next_cell(&rest, lines->separator, &cell);
-         is_first = false) {
-        bool has_commas = lines->has_commas && !is_first; /* that is a time */
-
-        check_number_form(lines, line, cell);
-        RETURN_IF_ERROR(csv_output_next(
-            row, is_first, has_commas ? csv_output_number : csv_output_cell,
-            cell));
+    if (lines->separator != ',' || lines_has_key(lines)) {
+        RETURN_IF_ERROR(table_numbers_add(lines, line));
+    }
+    lines->row.size = 0;
+    if (lines->leads_with_time) {
+        (void)qres_row_next_cell(&rest, lines->separator, &cell);
+    } else {
+        cell = qres_cell_of(time);
+    }
+    RETURN_IF_ERROR(csv_output_cell(&lines->row, cell));
+    for (size_t i = 1; qres_row_next_cell(&rest, lines->separator, &cell);
+         i++) {
+        RETURN_IF_ERROR(csv_output_plain(&lines->row, ","));
+        RETURN_IF_ERROR(table_numbers_put(lines, line, i, cell));
     }
     return QRES_OK;
-}
-
-static int put_series_row(struct lines *lines, struct qres_cell row,
-                          struct qres_cell line, const char *time) {
-    struct named_row named = {.names = qres_buffer_view(&lines->order.head),
-                              .values = row,
-                              .text = line,
-                              .arrival = time};
-    struct qres_cell name;
-    int64_t time_ns;
-
-    (void)qres_row_next_cell(&row, ',', &named.time);
-    if (!lines_has_key(lines)) {
-        /* A first cell that is not a valid timestamp remains a field. */
-        if (lines->has_time && !lines_read_time(lines, named.time, &time_ns)) {
-            named.dropped = SIZE_MAX;
-        }
-    } else if (lines->order.combined.count != 0) {
-        named.is_combined = !lines->order.lacks_time;
-        if (!named.is_combined) {
-            (void)qres_row_next_cell(&named.names, ',', &name);
-            named.values = row;
-        }
-    } else if (!lines->has_time || qres_cell_is(named.time, time)) {
-        /* The time of arrival is not passed on as if it were the row's own. */
-        named.names = qres_buffer_view(&lines->head);
-        named.values = qres_buffer_view(&lines->row);
-        (void)qres_row_next_cell(&named.names, ',', &name);
-        (void)qres_row_next_cell(&named.values, ',', &name);
-    }
-    return series_lines_put_row(lines, &named);
 }
 
 int delimited_put_row(struct lines *lines, struct qres_cell line,
                       const char *time) {
     struct qres_cell row;
-    int result = write_cells(lines, line, time);
+    int result = column_order_update(lines, line);
 
+    if (result == QRES_OK) {
+        result = column_time_check_date(lines, line);
+    }
+    if (result == QRES_OK) {
+        result = write_cells(lines, line, time);
+    }
+    if (result == QRES_E_DATA) {
+        return lines_refuse(lines, line, time);
+    }
     row = qres_buffer_view(&lines->row);
-    if (result == QRES_OK) {
-        result = column_order_update(lines, line);
-    }
-    if (result == QRES_OK) {
-        result = column_order_apply(lines, &row, time);
-    }
     lines->last_row.size = 0;
-    if (result != QRES_OK ||
-        qres_buffer_put(&lines->last_row, line.text, line.size) != QRES_OK) {
+    if (result != QRES_OK || column_order_apply(lines, &row, time) != QRES_OK ||
+        csv_output_raw(&lines->last_row, line) != QRES_OK) {
         return QRES_E_MEMORY;
     }
     RETURN_IF_ERROR(lines_preamble_review_row(lines, line));
@@ -184,7 +170,7 @@ int delimited_put_row(struct lines *lines, struct qres_cell line,
     return !lines_has_key(lines) && column_sets_admit_header(lines)
                ? lines->put(lines->context, false,
                             qres_buffer_view(&lines->order.head), row)
-               : put_series_row(lines, row, line, time);
+               : series_lines_put_table_row(lines, row, line, time);
 }
 
 /* The index of the header line that names the row; their count if none does. */
@@ -261,20 +247,6 @@ static bool begins_table(const struct lines *lines,
                                           start->separator)));
 }
 
-/* A short row may have been cut off, so it is not padded as in a file. */
-static void check_short_row(struct lines *lines, struct qres_cell line,
-                            uint8_t separator) {
-    size_t cells = qres_row_count_cells(line, separator);
-
-    if (separator != QRES_BLANKS && separator == lines->named_separator &&
-        cells > 1 && cells < lines->named_columns) {
-        lines_notify_once(
-            lines, NOTICE_SHORT_ROW,
-            "warning: rows with fewer cells than the header row are not stored "
-            "under its names; pad them with empty cells");
-    }
-}
-
 /* `is_decided`: the line has been held already, and need not wait again. */
 static int take_row(struct lines *lines, struct qres_cell marked,
                     uint8_t separator, bool is_decided, const char *time) {
@@ -305,7 +277,6 @@ static int take_row(struct lines *lines, struct qres_cell marked,
         return result;
     }
     if (!is_first && !fits_table(lines, line)) {
-        check_short_row(lines, line, separator);
         return odd_lines_add(lines, marked, separator, time);
     }
     result = odd_lines_finish(lines);
@@ -414,6 +385,59 @@ static struct qres_cell restore_tabs(const struct lines *lines,
     return cells == wanted ? longer : line;
 }
 
+/* Whether a line has numbers and timestamps, or nulls, where a row has them. */
+static bool matches_row(struct qres_cell line, struct qres_cell row,
+                        uint8_t separator) {
+    struct qres_cell own;
+    struct qres_cell usual;
+
+    while (qres_line_next_bare(&line, separator, &own) &&
+           qres_line_next_bare(&row, separator, &usual)) {
+        enum qres_cell_role role = qres_cell_role_of(usual);
+
+        if (qres_role_is_value(role) && qres_cell_role_of(own) != role &&
+            qres_cell_role_of(own) != QRES_ROLE_NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* As in a file, a row may lack its last cells. */
+static int pad_short_row(struct lines *lines, struct qres_cell *line) {
+    bool is_first = lines->above.count != 0 && !lines->above.is_held;
+    struct qres_cell plain = qres_line_unmarked(*line);
+    uint8_t separator = lines->separator;
+    size_t width = lines->named.size != 0 && separator == lines->named_separator
+                       ? lines->named_columns
+                       : lines->width;
+    size_t cells;
+
+    if (is_first && (lines->columns == 0 || lines->above.is_certain)) {
+        separator = qres_line_guess_separator(header_lines_last(lines, 0));
+        width = qres_row_count_cells(header_lines_last(lines, 0), separator);
+    } else if (width == 0 ||
+               (lines->columns != 0 &&
+                (fits_table(lines, plain) ||
+                 !matches_row(plain, qres_buffer_view(&lines->sample),
+                              separator)))) {
+        return QRES_OK;
+    }
+    cells = qres_row_count_cells(plain, separator);
+    if (separator == QRES_BLANKS || cells < 2 || cells >= width ||
+        qres_line_classify(plain, separator) != QRES_LINE_ROW ||
+        (is_first && header_lines_fit(lines, plain, separator))) {
+        return QRES_OK;
+    }
+    lines->padded.size = 0;
+    RETURN_IF_ERROR(csv_output_raw(&lines->padded, *line));
+    for (; cells < width; cells++) {
+        RETURN_IF_ERROR(qres_buffer_put(&lines->padded, &separator, 1));
+    }
+    *line = qres_buffer_view(&lines->padded);
+    return QRES_OK;
+}
+
 /* What the current table and the header lines add to the kind of a line. */
 static int refine_kind(const struct lines *lines, struct qres_cell line,
                        uint8_t separator, enum qres_line_kind *kind) {
@@ -473,6 +497,7 @@ int delimited_take(struct lines *lines, struct qres_cell line,
         lines->columns = 0;
     }
     line = restore_tabs(lines, line, end);
+    RETURN_IF_ERROR(pad_short_row(lines, &line));
     plain = qres_line_unmarked(line);
     if (lines->above.is_held) {
         result = decide_held(lines, plain, &is_row);

@@ -54,18 +54,24 @@ static void add_tags(struct message_parser *parser) {
 }
 
 static void add_field(struct message_parser *parser,
-                      const struct message_member *member) {
-    struct qres_cell text = message_member_text(parser, member);
+                      const struct table_row *table, size_t index) {
+    const struct message_member *member =
+        (const struct message_member *)(void *)parser->members.data + index;
+    struct series_value value = {.type = SERIES_STRING,
+                                 .text = message_member_text(parser, member)};
 
-    series_builder_field(
-        &parser->builder, message_member_name(parser, member),
-        member->is_string
-            ? (struct series_value){.type = SERIES_STRING, .text = text}
-            : device_message_value(text));
+    if (table != NULL) {
+        value = table->read(table->context, index, value.text);
+    } else if (!member->is_string) {
+        value = device_message_value(value.text);
+    }
+    series_builder_field(&parser->builder, message_member_name(parser, member),
+                         value);
 }
 
 /* Empty CSV cells become nulls only in a row that has no other field. */
 static void add_fields(struct message_parser *parser,
+                       const struct table_row *table,
                        const struct message_member *timestamp, bool are_empty) {
     const struct message_member *members = (void *)parser->members.data;
     size_t count = parser->members.size / sizeof *members;
@@ -75,7 +81,7 @@ static void add_fields(struct message_parser *parser,
 
         if (!members[i].is_tag && &members[i] != timestamp &&
             is_empty == are_empty) {
-            add_field(parser, &members[i]);
+            add_field(parser, table, i);
         }
     }
 }
@@ -84,7 +90,8 @@ static void add_fields(struct message_parser *parser,
 static int build_row(struct message_parser *parser,
                      const struct device_message *message, bool is_bare,
                      struct series_row *row, struct fault *fault) {
-    const struct message_member *timestamp;
+    const struct table_row *table = message->table;
+    const struct message_member *timestamp = NULL;
 
     *row = (struct series_row){.time_ns = message->now_ns};
     series_builder_reset(&parser->builder);
@@ -92,16 +99,20 @@ static int build_row(struct message_parser *parser,
     if (message->key.size != 0) {
         series_builder_key(&parser->builder, message->key);
     }
-    timestamp = is_bare || parser->options.uses_arrival
-                    ? NULL
-                    : message_time_find(parser, message->now_ns, &row->time_ns);
-    row->has_own_time = timestamp != NULL;
-    add_fields(parser, timestamp, false);
+    if (table != NULL) {
+        timestamp = table->omits_first ? (void *)parser->members.data : NULL;
+        row->has_own_time = table->has_own_time;
+    } else if (!is_bare && !parser->options.uses_arrival) {
+        RETURN_IF_ERROR(message_time_find(parser, message, &timestamp,
+                                          &row->time_ns, fault));
+        row->has_own_time = timestamp != NULL;
+    }
+    add_fields(parser, table, timestamp, false);
     if (parser->builder.fields.count == 0) {
-        add_fields(parser, timestamp, true);
+        add_fields(parser, table, timestamp, true);
     }
     /* A doorbell sends only its identity and the time; a row needs a field. */
-    if (parser->builder.fields.count == 0 && timestamp != NULL) {
+    if (parser->builder.fields.count == 0 && row->has_own_time) {
         series_builder_field(
             &parser->builder, (struct qres_cell){(const uint8_t *)"seen", 4},
             (struct series_value){.type = SERIES_BOOLEAN, .integer = 1});
@@ -201,10 +212,11 @@ static int put_objects(struct reading *reading, bool is_trial) {
 }
 
 static int check_and_put_objects(struct reading *reading) {
-    int64_t last_time_s = reading->parser->last_time_s;
+    struct stream_dialect *dialect = reading->parser->options.dialect;
+    const struct row_course course = dialect->course;
     int result = put_objects(reading, true);
 
-    reading->parser->last_time_s = last_time_s;
+    dialect->course = course;
     return result != QRES_OK ? result : put_objects(reading, false);
 }
 

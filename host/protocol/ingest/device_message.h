@@ -12,18 +12,26 @@
 #include <stdint.h>
 
 #include "store_row.h"
+#include "stream_dialect.h"
 
-struct time_zone;
-
-/* The settings of a stream. Zeroed are the defaults. */
+/* The settings of a stream. Zeroed are the defaults, but it needs a dialect. */
 struct message_options {
     const char *key;  /* fields that become tags: "model,id"; or NULL */
     const char *time; /* the field with the timestamp; NULL: detect it */
-    const struct time_zone *zone; /* of timestamps without one; NULL: UTC */
-    const char *readings_path;    /* keeps completed row times; or NULL */
-    char separator;               /* between the levels of a name; 0: '.' */
-    uint8_t date_order;           /* of dates such as 06/11/25; 0: detect it */
-    bool uses_arrival;            /* no field is the timestamp */
+    struct stream_dialect *dialect; /* the parsers update it */
+    const char *readings_path;      /* keeps completed row times; or NULL */
+    char separator;                 /* between the levels of a name; 0: '.' */
+    bool uses_arrival;              /* no field is the timestamp */
+};
+
+/* What the reader of a delimited table has decided for a row. */
+struct table_row {
+    /* The value of an unquoted cell; `index` counts from the first one. */
+    struct series_value (*read)(const void *context, size_t index,
+                                struct qres_cell text);
+    const void *context;
+    bool has_own_time; /* which is then the message's `now_ns` */
+    bool omits_first;  /* that cell is not a field */
 };
 
 struct device_message {
@@ -32,7 +40,8 @@ struct device_message {
     struct qres_cell name;   /* of the field for a bare value; empty: "value" */
     int64_t now_ns;          /* the time of rows without a timestamp */
     bool has_quoted_numbers; /* CSV only: quotes do not make a cell a string */
-    bool is_time_first; /* CSV only: whatever the name of the first column */
+    struct qres_cell ahead;  /* the text that arrived with it; or empty */
+    const struct table_row *table; /* CSV only; or NULL */
 };
 
 /* Zeroed, with `options` filled in. */
@@ -41,7 +50,6 @@ struct message_parser {
     struct series_builder builder;
     struct qres_buffer scratch; /* the names and texts of `members` */
     struct qres_buffer members; /* of the current row; see message_members.c */
-    int64_t last_time_s;        /* the last timestamp, or 0 */
 };
 
 /*
@@ -61,6 +69,12 @@ int device_message_from_csv(struct message_parser *parser,
                             const struct device_message *message,
                             const struct qres_cell header_and_cells[2],
                             struct series_row *row, struct fault *fault);
+/*
+ * Chooses the dialect's `time_field` from the first objects of a text, if the
+ * dialect seeks one. Returns 0 or QRES_E_MEMORY.
+ */
+int message_sample_choose(struct message_parser *parser, struct qres_cell text,
+                          int64_t now_ns);
 /* Whether it starts with a JSON object, or with an array of them. */
 bool device_message_has_objects(struct qres_cell payload);
 /* Without white space at either end. */

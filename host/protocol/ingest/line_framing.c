@@ -308,7 +308,8 @@ static int parse_line(struct lines *lines, uint8_t *text, size_t size,
             csv_output_replace_nul(&line, 0);
             lines->is_fragment = is_fragment(lines, qres_buffer_view(&line));
             result = lines_preamble_take(lines, qres_buffer_view(&line), time);
-            lines->line_at += line.size + gap;
+            lines->line_at += line_input_size(
+                lines, (struct qres_cell){line.data, line.size + gap});
             line = (struct qres_buffer){text + at, size - at, size - at};
         }
         gap = text[at] == '\0' ? gap + 1 : 0;
@@ -338,7 +339,9 @@ static int parse_lines(struct lines *lines, bool gives_up, const char *time) {
         lines->framing = (struct line_framing){
             .ends_in_lf = size < LINE_MOST ? line[size] == '\n'
                                            : lines->framing.ends_in_lf};
-        lines->line_at = lines->read - (begun->size - from);
+        lines->line_at =
+            lines->read - line_input_size(lines, (struct qres_cell){
+                                                     line, begun->size - from});
         from += size + (size < LINE_MOST);
         result = parse_line(lines, line, size, time);
     }
@@ -357,25 +360,20 @@ static void reset_if_empty(struct lines *lines) {
     }
 }
 
-int lines_take(struct lines *lines, const char *bytes, size_t size,
-               const char *time) {
-    int result = QRES_OK;
-
+int line_framing_take(struct lines *lines, struct qres_cell text,
+                      const char *time) {
     reset_if_empty(lines);
-    for (size_t at = 0; at < size && result == QRES_OK; at += PIECE_SIZE) {
-        size_t piece = size - at < PIECE_SIZE ? size - at : PIECE_SIZE;
+    for (size_t at = 0; at < text.size; at += PIECE_SIZE) {
+        struct qres_cell piece = qres_cell_after(text, at);
 
-        result = qres_buffer_put(&lines->begun, bytes + at, piece);
-        if (result == QRES_OK) {
-            lines->ahead_at = lines->read;
-            lines->read += piece;
-            lines->ahead =
-                (struct qres_cell){(const uint8_t *)bytes + at, size - at};
-            result = parse_lines(lines, false, time);
-        }
+        piece.size = piece.size < PIECE_SIZE ? piece.size : PIECE_SIZE;
+        RETURN_IF_ERROR(csv_output_raw(&lines->begun, piece));
+        lines->read += line_input_size(lines, piece);
+        lines->input.chunk_read =
+            lines->input.chunk.size != 0 ? at + piece.size : 0;
+        RETURN_IF_ERROR(parse_lines(lines, false, time));
     }
-    lines->ahead = (struct qres_cell){NULL, 0};
-    return result;
+    return QRES_OK;
 }
 
 /* Whether a complete line after the open quote is a row by itself. */
@@ -418,7 +416,7 @@ int line_framing_end(struct lines *lines, const char *time) {
 
     reset_if_empty(lines);
     if (lines->begun.size != 0) {
-        result = lines_take(lines, "\n", 1, time);
+        result = line_framing_take(lines, qres_cell_of("\n"), time);
     }
     if (result == QRES_OK) {
         result = parse_lines(lines, true, time);

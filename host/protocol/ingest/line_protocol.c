@@ -429,6 +429,8 @@ struct qres_cell line_protocol_next(struct qres_cell *rest) {
     return *rest;
 }
 
+#define NINE_DIGITS_MIN 100000000
+
 /* Each unit covers the years from 1970 to 2262. */
 static int64_t guess_precision_ns(int64_t time) {
     int64_t precision_ns = SERIES_SECOND_NS;
@@ -448,7 +450,9 @@ static bool read_time(struct scan *scan, int64_t precision_ns,
         return fail(scan, "invalid timestamp", scan->timestamp,
                     "expected a 64-bit integer, and commas between fields");
     }
-    if (precision_ns == 0) {
+    if (precision_ns == LINE_PRECISION_UNSTATED && time < NINE_DIGITS_MIN) {
+        precision_ns = 1;
+    } else if (precision_ns <= 0) {
         precision_ns = guess_precision_ns(time);
     }
     limit = (INT64_MAX - 1) / precision_ns;

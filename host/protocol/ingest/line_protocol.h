@@ -16,6 +16,9 @@
 typedef int measurement_put(void *context, struct qres_cell measurement,
                             const struct series_row *row, struct fault *fault);
 
+/* As 0, but numbers of under nine digits are nanoseconds, as in InfluxDB. */
+#define LINE_PRECISION_UNSTATED (-1)
+
 /* Zeroed, with the first six filled in. */
 struct line_protocol {
     int64_t now_ns;       /* the time of lines without a timestamp */

@@ -3,27 +3,28 @@
  *
  * Module: protocol/ingest.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "protocol_ingest_private.h"
 #include "text_csv.h"
 
-static const char *time_setting(const struct lines *lines) {
-    return lines->options != NULL ? lines->options->time : NULL;
-}
-
 bool lines_use_arrival(const struct lines *lines) {
-    return lines->options != NULL && lines->options->uses_arrival;
+    return lines->options->uses_arrival;
 }
 
 bool lines_is_time_column(struct qres_cell name) {
     return qres_cell_same(qres_cell_bare(name), qres_cell_of("time"));
 }
 
+static bool is_time_field(const struct lines *lines, struct qres_cell name) {
+    const char *field = lines->options->dialect->time_field;
+
+    return field[0] != '\0' && qres_cell_is(qres_cell_bare(name), field);
+}
+
 unsigned lines_rank_time(const struct lines *lines, struct qres_cell name,
                          bool is_placed) {
-    const char *setting = time_setting(lines);
+    const char *setting = lines->options->time;
 
     if (lines_use_arrival(lines)) {
         return 0;
@@ -31,7 +32,10 @@ unsigned lines_rank_time(const struct lines *lines, struct qres_cell name,
     if (setting != NULL) {
         return qres_cell_same(qres_cell_bare(name), qres_cell_of(setting));
     }
-    return row_time_names_row(name) ? 2 : is_placed;
+    if (row_time_names_row(name)) {
+        return 2;
+    }
+    return is_placed || is_time_field(lines, name);
 }
 
 bool lines_detect_time(struct lines *lines, struct qres_cell name,
@@ -39,74 +43,52 @@ bool lines_detect_time(struct lines *lines, struct qres_cell name,
     if (lines_use_arrival(lines)) {
         return false;
     }
-    return time_setting(lines) != NULL
+    return lines->options->time != NULL || is_time_field(lines, name)
                ? row_time_parse(cell, lines->time_format)
                : row_time_detect(&lines->clock, name, cell, lines->time_format);
 }
 
-static void report_dates(struct lines *lines, enum date_event event,
-                         struct qres_cell cell) {
-    char message[256];
+bool lines_accepts_date(struct lines *lines, struct qres_cell cell) {
+    struct stream_dialect *dialect = lines->options->dialect;
+    uint8_t order;
 
-    if (event == DATE_EVENT_NONE) {
-        return;
-    }
-    (void)snprintf(message, sizeof message,
-                   event == DATE_EVENT_GUESSED
-                       ? "the date in '%.*s' is ambiguous and is read as %s; "
-                         "set date-order to dmy, mdy or ymd"
-                       : "from '%.*s' on, dates are read as %s, so "
-                         "earlier rows may be stored under the wrong day; set "
-                         "date-order to dmy, mdy or ymd",
-                   (int)(cell.size < 40 ? cell.size : 40),
-                   (const char *)cell.text,
-                   qres_date_order_name(lines->dates.order));
-    lines_notify_once(lines,
-                      event == DATE_EVENT_GUESSED ? NOTICE_DATES_GUESSED
-                                                  : NOTICE_DATES_CHANGED,
-                      message);
+    return stream_dialect_order(dialect, cell, lines->clock.now_s, &order) ||
+           stream_dialect_refuse_date(dialect, cell, &lines->refusal) ==
+               QRES_OK;
 }
 
-static void follow_dates(struct lines *lines, struct qres_cell cell,
-                         const struct qres_short_date *date) {
-    const struct date_context context = {
-        .setting = lines->options != NULL ? lines->options->date_order : 0,
-        .header = qres_buffer_view(&lines->head),
-        .ahead = lines->ahead,
-        .now_s = lines->clock.now_s,
-        .recorded_s = lines->clock.recorded_s};
+void lines_order_date(struct lines *lines, struct qres_cell cell,
+                      char format[QRES_MOMENT_FORMAT_SIZE]) {
+    uint8_t order;
 
-    report_dates(lines, stream_dates_add(&lines->dates, date, cell, &context),
-                 cell);
-}
-
-bool lines_follow_dates(struct lines *lines, struct qres_cell cell) {
-    struct qres_short_date date;
-
-    if (!qres_date_scan(cell, &date)) {
-        return false;
+    (void)stream_dialect_order(lines->options->dialect, cell,
+                               lines->clock.now_s, &order);
+    if (order != QRES_ORDER_NONE) {
+        (void)qres_date_reorder(format, order);
     }
-    follow_dates(lines, cell, &date);
-    return true;
 }
 
 bool lines_read_time(struct lines *lines, struct qres_cell cell,
                      int64_t *time_ns) {
     char format[QRES_MOMENT_FORMAT_SIZE];
+    struct qres_short_date date;
     struct qres_moment moment;
 
     memcpy(format, lines->time_format, sizeof format);
-    if (lines_follow_dates(lines, cell)) {
+    if (qres_date_scan(cell, &date)) {
+        lines_order_date(lines, cell, format);
         /* The format of the table may not be that of this row. */
-        if ((!qres_date_reorder(format, lines->dates.order) ||
-             !qres_moment_read(format, cell, &moment)) &&
+        if (!qres_moment_read(format, cell, &moment) &&
             row_time_parse(cell, format)) {
-            (void)qres_date_reorder(format, lines->dates.order);
+            lines_order_date(lines, cell, format);
         }
     }
-    return row_time_read(format, cell,
-                         lines->options != NULL ? lines->options->zone : NULL,
-                         lines->clock.now_s, time_ns);
+    if (!row_time_read(format, cell, &moment)) {
+        return false;
+    }
+    *time_ns = stream_dialect_place(lines->options->dialect, &moment,
+                                    lines->clock.now_s);
+    return true;
 }
 
 bool lines_time(struct lines *lines, struct qres_cell row, int64_t *time_s) {

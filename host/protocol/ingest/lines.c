@@ -21,6 +21,14 @@ int lines_keep_text(struct lines *lines, struct qres_cell line,
                       qres_buffer_view(&lines->row));
 }
 
+int lines_refuse(struct lines *lines, struct qres_cell line, const char *time) {
+    if (lines->reject != NULL) {
+        lines->reject(lines->context, lines->refusal.reason);
+    }
+    lines->refusal.result = QRES_OK;
+    return lines_keep_text(lines, line, time);
+}
+
 void lines_notify_once(struct lines *lines, enum lines_notice notice,
                        const char *message) {
     if (lines->notify != NULL && (lines->notified >> notice & 1u) == 0) {
@@ -100,17 +108,20 @@ uint64_t lines_waiting(const struct lines *lines) {
 
     for (size_t i = 0; i < lines->odd.count; i++) {
         if (!lines->odd.line[i].is_kept) {
-            return lines->read - lines->odd.line[i].offset;
+            return lines_size_since(lines, lines->odd.line[i].offset);
         }
     }
     if (above->kept < above->count) {
-        return lines->read - above->line[above->kept].offset;
+        return lines_size_since(lines, above->line[above->kept].offset);
     }
     if (lines->preamble.lines.count != 0) {
-        return lines->read - lines->preamble.lines.items[0].offset;
+        return lines_size_since(lines, lines->preamble.lines.items[0].offset);
     }
-    return lines->gathered.names.count != 0 ? lines->read - lines->row_at
-                                            : lines->begun.size;
+    return lines_size_since(
+        lines, lines->gathered.names.count != 0
+                   ? lines->row_at
+                   : lines->read - line_input_size(
+                                       lines, qres_buffer_view(&lines->begun)));
 }
 
 /* ---- lines --------------------------------------------------------------- */
@@ -157,13 +168,6 @@ int lines_parse(struct lines *lines, struct qres_cell line, const char *time) {
         lines->put_raw(lines->context, plain);
         return QRES_OK;
     }
-    if (plain.size > 2 && (memcmp(plain.text, "\xff\xfe", 2) == 0 ||
-                           memcmp(plain.text, "\xfe\xff", 2) == 0)) {
-        lines_notify_once(
-            lines, NOTICE_UTF16,
-            "warning: the input appears to be UTF-16, which the recorder "
-            "cannot read; convert it with `iconv -f UTF-16 -t UTF-8`");
-    }
     if (is_fragment || json_extent_is_fragment(plain)) {
         return take_text(lines, marked, time);
     }
@@ -189,8 +193,12 @@ int lines_parse(struct lines *lines, struct qres_cell line, const char *time) {
 }
 
 static int end_input(struct lines *lines, bool is_final, const char *time) {
-    int result = line_framing_end(lines, time);
+    int result = line_input_release(lines, time);
 
+    lines->input.has_begun = false;
+    if (result == QRES_OK) {
+        result = line_framing_end(lines, time);
+    }
     if (result == QRES_OK) {
         result = is_final ? lines_preamble_release(lines)
                           : lines_preamble_end_message(lines);
@@ -212,7 +220,8 @@ int lines_end_input(struct lines *lines, const char *time) {
 }
 
 int lines_end_file(struct lines *lines, const char *time) {
-    int result = lines->read != 0 ? end_input(lines, true, time) : QRES_OK;
+    int result = lines_size_since(lines, 0) != 0 ? end_input(lines, true, time)
+                                                 : QRES_OK;
 
     if (result == QRES_OK) {
         result = odd_lines_finish(lines);
@@ -220,13 +229,17 @@ int lines_end_file(struct lines *lines, const char *time) {
     lines->sends_line_protocol = false;
     lines->sends_pairs = false;
     lines->is_established = false;
+    lines->width = 0;
     return result == QRES_OK ? lines_end_row(lines) : result;
 }
 
 int lines_settle(struct lines *lines, bool is_end, const char *time) {
     int result =
-        is_end ? end_input(lines, true, time) : line_framing_tick(lines, time);
+        is_end ? end_input(lines, true, time) : line_input_tick(lines, time);
 
+    if (result == QRES_OK && !is_end) {
+        result = line_framing_tick(lines, time);
+    }
     if (result == QRES_OK) {
         result = lines_preamble_tick(lines);
     }
@@ -253,7 +266,11 @@ void lines_free(struct lines *lines) {
     for (size_t i = 0; i < ODD_LINES_MAX; i++) {
         qres_buffer_free(&lines->odd.line[i].text);
     }
+    qres_buffer_free(&lines->input.held);
+    qres_buffer_free(&lines->input.converted);
     qres_buffer_free(&lines->begun);
+    qres_buffer_free(&lines->padded);
+    table_numbers_free(lines);
     lines_preamble_free(&lines->preamble);
     qres_buffer_free(&lines->named);
     qres_buffer_free(&lines->sample);

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "device_message.h"
+#include "fault.h"
 #include "line_protocol.h"
 #include "row_time.h"
 #include "text_csv.h"
@@ -130,6 +131,20 @@ struct line_framing {
     size_t restart; /* the break before a line that may be the next object */
 };
 
+/* The text that arrives; see line_input.c. */
+struct line_input {
+    struct text_layer_state layer; /* for UTF-16 */
+    struct encoding_survey survey;
+    struct qres_buffer converted; /* a row, for line_input_to_utf8() */
+    bool has_begun;
+    struct qres_buffer held; /* decoded, but not parsed yet */
+    bool is_idle;            /* nothing has come since the last tick */
+    unsigned ticks;
+    struct qres_cell chunk; /* that is being parsed; or empty */
+    size_t chunk_read;      /* its bytes that the framing has taken */
+    uint64_t chunk_at;      /* the decoded bytes before it */
+};
+
 /* The first lines of an input, before its first row; see lines_preamble.c. */
 struct preamble_line {
     size_t from; /* in the held text */
@@ -146,7 +161,8 @@ struct held_preamble {
     bool was_found;   /* and this was its `is_found` */
     bool is_idle;     /* no line has come since the last tick */
     unsigned ticks;
-    size_t kept; /* so many of the lines are already stored as text */
+    size_t kept;        /* so many of the lines are already stored as text */
+    size_t title_count; /* lines that the rows ahead show to be a preamble */
     struct qres_buffer text;
     ARRAY(struct preamble_line) lines;
 };
@@ -183,7 +199,9 @@ struct odd_lines {
 /* How the rows of a delimited table are stored; see column_order.c. */
 struct column_order {
     struct qres_buffer head;
-    ARRAY(size_t) positions; /* of each of its columns */
+    struct qres_buffer fields; /* the same names for series rows; or empty */
+    bool stores_time;          /* those have a field for the first column */
+    ARRAY(size_t) positions;   /* of each of its columns */
     bool is_unchanged;
     bool is_admitted; /* as a table; see column_sets.c */
     bool has_time;
@@ -213,24 +231,29 @@ struct gathered_row {
     struct qres_buffer time;
     struct qres_buffer text; /* its lines */
     char arrival[40];
-    bool is_old; /* it was already begun at the last tick */
+    bool is_old;     /* it was already begun at the last tick */
+    bool has_commas; /* as decimal marks, in any row so far */
 };
 
-/* Zeroed, but for the first two, is a start. */
+struct table_numbers;
+
+/* Zeroed, but for the first three, is a start. */
 /* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): few exist */
 struct lines {
     lines_put *put;
     void *context;
+    const struct message_options *options;
     /*
      * Receives series rows; only line protocol has a measurement. The line of a
      * row that it refuses is kept as text. NULL: all rows are table rows.
      */
     measurement_put *put_series;
-    lines_put_raw *put_raw; /* unless NULL, it replaces all parsers */
-    lines_notify *reject;   /* a line was malformed or refused; may be NULL */
-    const struct message_options *options; /* may be NULL */
-    struct row_clock clock;                /* the caller keeps it up to date */
-    struct qres_buffer begun;              /* a line whose end is to come */
+    lines_put_raw *put_raw;   /* unless NULL, it replaces all parsers */
+    lines_notify *reject;     /* a line was malformed or refused; may be NULL */
+    struct fault refusal;     /* why the current line is not a row */
+    struct row_clock clock;   /* the caller keeps it up to date */
+    struct qres_buffer begun; /* a line whose end is to come */
+    struct line_input input;
     struct line_framing framing;
     struct held_preamble preamble;
     struct header_lines above;
@@ -245,18 +268,17 @@ struct lines {
     size_t early_count;
     struct qres_buffer head; /* "time,r,b" of the table, if columns != 0 */
     struct qres_buffer row;
-    size_t columns;       /* of the program's own cells */
-    uint8_t separator;    /* may be QRES_BLANKS */
-    bool has_commas;      /* 1,5 is one and a half, and is put as 1.5 */
+    size_t columns;    /* of the program's own cells */
+    uint8_t separator; /* may be QRES_BLANKS */
+    size_t width; /* to which short rows without a header are padded; or 0 */
+    struct qres_buffer padded;
+    struct table_numbers *numbers; /* NULL until a row needs them */
     bool leads_with_time; /* the first cell of each line is a timestamp */
     bool is_established;  /* the table has names or is mostly numbers */
     bool has_time; /* the last row had its own, likely in `time_format` */
     char time_format[QRES_MOMENT_FORMAT_SIZE];
-    struct stream_dates dates;
-    struct qres_cell ahead; /* the input of the current lines_take call */
-    uint64_t ahead_at;      /* its offset */
-    bool skips_time_search; /* column_time.c is not used */
-    bool is_below_names;    /* the text being put is a units row or the like */
+    bool makes_series;   /* also without a key */
+    bool is_below_names; /* the text being put is a units row or the like */
     /* An earlier run counted the last header as a row; the caller resets it. */
     bool header_was_row;
     /* The line that ends next lacks its start or its end, so it is text. */
@@ -323,6 +345,8 @@ QRES_MUST_CHECK int lines_end_row(struct lines *lines);
 static inline bool lines_quotes_strings(const struct lines *lines) {
     return lines->is_json && lines->has_quoted_strings;
 }
+/* The bytes of the input from an offset such as `line_at` to its end. */
+uint64_t lines_size_since(const struct lines *lines, uint64_t offset);
 /* Bytes at the end that no row stands for yet. */
 uint64_t lines_waiting(const struct lines *lines);
 /*
@@ -349,8 +373,8 @@ QRES_MUST_CHECK int lines_resume(struct lines *lines, struct qres_cell names);
  */
 bool lines_time(struct lines *lines, struct qres_cell row, int64_t *time_s);
 /*
- * Reads a timestamp of any format, in the stream's zone unless it has one, and
- * updates the stream's date order.
+ * Reads the timestamp of the next row, in any format, and updates the stream's
+ * dialect.
  */
 bool lines_read_time(struct lines *lines, struct qres_cell cell,
                      int64_t *time_ns);

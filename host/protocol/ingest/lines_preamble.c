@@ -2,8 +2,8 @@
  * lines_preamble.c: applies the header rules of files to the start of an input.
  *
  * Module: protocol/ingest. Spec: spec/recorder.md 1.1. Titles and settings are
- * held until the first evident row. No later line is examined, so the result
- * does not depend on how many arrive at once.
+ * held until the first evident row. Later lines are examined only if that is the
+ * first line, which a long run of other rows can show to be a title.
  */
 #include <stdio.h>
 #include <string.h>
@@ -502,6 +502,34 @@ static int put_held_line(struct lines *lines, size_t index,
                                  line->time);
 }
 
+/*
+ * Counts the lines of a title made of numbers, as in "94255 2018 1000" above
+ * unnamed columns. Lines that are fewer than a run would not show it.
+ */
+static int find_numeric_title(struct lines *lines) {
+    struct held_preamble *held = &lines->preamble;
+    struct qres_cell text = line_input_ahead(lines);
+    struct qres_dialect dialect = {0};
+    int result;
+
+    text.size = text.size < QRES_LOOK_SIZE ? text.size : QRES_LOOK_SIZE;
+    if (text.size == 0 || lines->columns != 0 || lines->named.size != 0 ||
+        (held->is_replayed && !held->was_found) ||
+        qres_lines_count(text.text, text.size) < EARLY_ROWS_MAX) {
+        return QRES_OK;
+    }
+    result = qres_dialect_detect(&dialect, text.text, text.size, false);
+    if (result == QRES_OK && dialect.columns > 1 && !dialect.header &&
+        dialect.doubt == QRES_DOUBT_NONE && qres_dialect_lines(&dialect) != 0) {
+        held->title_count = qres_dialect_lines(&dialect);
+        held->is_found = true;
+        lines->separator = dialect.separator;
+        lines->width = dialect.columns;
+    }
+    qres_dialect_free(&dialect);
+    return result == QRES_E_MEMORY ? result : QRES_OK;
+}
+
 static int put_held_lines(struct lines *lines, bool has_row) {
     struct held_preamble *held = &lines->preamble;
     struct held_reading reading = {.header = {SIZE_MAX, 0}};
@@ -538,7 +566,9 @@ static int offer_line(struct lines *lines, struct qres_cell line,
     held->is_found = false;
     if (is_last && held->lines.count == 0) {
         held->is_open = false;
-        return lines_parse(lines, line, time);
+        RETURN_IF_ERROR(is_other_format(plain) ? QRES_OK
+                                               : find_numeric_title(lines));
+        return lines_preamble_take(lines, line, time);
     }
     (void)snprintf(entry.time, sizeof entry.time, "%s", time);
     RETURN_IF_ERROR(csv_output_raw(&held->text, line));
@@ -554,6 +584,11 @@ int lines_preamble_take(struct lines *lines, struct qres_cell line,
                         const char *time) {
     struct qres_cell plain;
 
+    if (lines->preamble.title_count != 0) {
+        lines->preamble.title_count--;
+        return lines_keep_text(lines, qres_cell_trim(line, "\r", "\r \t"),
+                               time);
+    }
     /* The replay of a followed file knows only of a preamble at its start. */
     lines->preamble.is_open |= !lines->come_again && qres_line_is_toa5(line);
     if (!lines->preamble.is_open || lines->by_name || lines->put_raw != NULL) {

@@ -21,6 +21,8 @@ enum { SAVED_FLAGS, SAVED_SEPARATOR, SAVED_NAMED_SEPARATOR, SAVED_NAMED_COUNT };
 #define FLAG_LINE_PROTOCOL 1u
 #define FLAG_ESTABLISHED   2u
 #define FLAG_PAIRS         4u
+#define FLAG_PADDED        8u
+#define LAYER_SHIFT        4 /* the bits from here on have the text layer */
 
 static bool is_units_row(struct qres_cell line) {
     return qres_line_has_units(
@@ -48,7 +50,9 @@ int lines_save_names(const struct lines *lines, struct qres_buffer *out) {
         lines->columns != 0 && !lines->has_pairs && lines->last_row.size != 0;
     unsigned flags = (lines->sends_line_protocol ? FLAG_LINE_PROTOCOL : 0) |
                      (lines->is_established ? FLAG_ESTABLISHED : 0) |
-                     (lines->sends_pairs ? FLAG_PAIRS : 0);
+                     (lines->sends_pairs ? FLAG_PAIRS : 0) |
+                     (lines->width != 0 ? FLAG_PADDED : 0) |
+                     (unsigned)lines->input.layer.kind << LAYER_SHIFT;
     size_t from = out->size;
     char state[STATE_SIZE];
     int result = qres_buffer_put(out, names.text, names.size);
@@ -129,5 +133,10 @@ int lines_resume(struct lines *lines, struct qres_cell names) {
         (numbers[SAVED_FLAGS] & FLAG_LINE_PROTOCOL) != 0;
     lines->is_established = (numbers[SAVED_FLAGS] & FLAG_ESTABLISHED) != 0;
     lines->sends_pairs = (numbers[SAVED_FLAGS] & FLAG_PAIRS) != 0;
+    lines->width = (numbers[SAVED_FLAGS] & FLAG_PADDED) != 0 ? cells : 0;
+    if (numbers[SAVED_FLAGS] >> LAYER_SHIFT <= TEXT_LAYER_UTF16BE) {
+        lines->input.layer.kind =
+            (uint8_t)(numbers[SAVED_FLAGS] >> LAYER_SHIFT);
+    }
     return result;
 }

@@ -231,7 +231,7 @@ int message_members_from_csv(struct message_parser *parser,
     struct qres_cell cell;
 
     clear_members(parser);
-    for (size_t i = 0; qres_row_next_cell(&cells, ',', &cell); i++) {
+    while (qres_row_next_cell(&cells, ',', &cell)) {
         struct message_member *member;
 
         if (!qres_row_next_cell(&header, ',', &name)) {
@@ -248,7 +248,6 @@ int message_members_from_csv(struct message_parser *parser,
             message_unquote(name, parser->scratch.data + member->name_at).size;
         member->text_size =
             message_unquote(cell, writable_text(parser, member)).size;
-        member->is_time = i == 0 && message->is_time_first;
         member->is_string = !has_quoted_numbers && qres_row_is_quoted(cell);
     }
     return QRES_OK;

@@ -1,9 +1,9 @@
 /*
  * message_time.c: finds the timestamp among the members of a message.
  *
- * Module: protocol/ingest. Tagged rows with equal timestamps merge, so a time
- * that does not change with each message, such as last_seen or a boot time,
- * would overwrite readings. A doubtful member therefore remains a field.
+ * Module: protocol/ingest. A time that does not change with each message, such
+ * as a boot time, would misdate the readings. A doubtful member therefore
+ * remains a field.
  */
 #include "protocol_ingest_private.h"
 
@@ -15,8 +15,6 @@
 #include "wall_clock.h"
 
 #define LATEST_S  INT64_C(4102444800) /* 2100 */
-#define HOUR_S    3600
-#define DAY_S     86400
 #define WORD_SIZE 32
 
 /* ---- names -------------------------------------------------------------- */
@@ -143,43 +141,27 @@ static bool read_epoch(const struct qres_number *number, int unit,
     return false;
 }
 
-/* 03/04/2026 has two readings, and is accepted only if one is current. */
-static bool read_other_date(struct qres_cell text, uint8_t order, int64_t now_s,
-                            struct qres_moment *moment) {
+/* A short date is read in `order`, or in any if that is none. */
+static bool read_date_and_time(struct qres_cell text, uint8_t order,
+                               struct qres_moment *moment) {
     struct qres_reading all[QRES_READINGS_MAX];
     size_t count = qres_moment_readings(text, all, QRES_READINGS_MAX);
-    const struct qres_reading *nearest = row_time_nearest(all, count, now_s);
-    bool is_ambiguous = false;
 
-    if (count == 0) {
-        return false;
-    }
     for (size_t i = 0; i < count; i++) {
-        *moment = all[i].moment;
-        if (order != QRES_ORDER_NONE &&
-            qres_date_order(all[i].format) == order) {
-            return true;
+        if (i == 0 || qres_date_order(all[i].format) == order) {
+            *moment = all[i].moment;
         }
-        is_ambiguous |= moment->clock_ns != all[0].moment.clock_ns;
     }
-    /* 03.04.2026 is day first. */
-    if (strncmp(all[0].format, "%d.%m.%Y", 8) != 0 &&
-        row_time_distance(&nearest->moment, now_s) < 7 * DAY_S) {
-        *moment = nearest->moment;
-        return true;
-    }
-    *moment = all[0].moment;
-    return !is_ambiguous || strncmp(all[0].format, "%d.", 3) == 0;
+    return count != 0;
 }
 
-static bool read_timestamp(const struct message_parser *parser,
-                           struct qres_cell text, int unit, int64_t now_s,
-                           int64_t *time_ns) {
+static bool read_timestamp(struct qres_cell text, int unit, uint8_t order,
+                           struct qres_moment *moment) {
     struct qres_number number;
-    struct qres_moment moment;
 
     if (qres_number_scan(&number, text.text, text.size, '.')) {
-        if (read_epoch(&number, unit, time_ns)) {
+        *moment = (struct qres_moment){.has_zone = true};
+        if (read_epoch(&number, unit, &moment->clock_ns)) {
             return true;
         }
         /* Of other numbers, only 20261220100000 is a date. */
@@ -187,19 +169,9 @@ static bool read_timestamp(const struct message_parser *parser,
             return false;
         }
     }
-    if ((!qres_moment_read_iso(text, &moment) &&
-         !read_other_date(text, parser->options.date_order, now_s, &moment)) ||
-        !is_in_range(moment.clock_ns)) {
-        return false;
-    }
-    *time_ns = row_time_utc(&moment, parser->options.zone, now_s);
-    /* In the repeated hour, a backlog continues from its previous row. */
-    if (llabs(series_seconds(*time_ns) - now_s) > HOUR_S / 2 &&
-        llabs(series_seconds(*time_ns) - parser->last_time_s) < DAY_S) {
-        *time_ns =
-            row_time_utc(&moment, parser->options.zone, parser->last_time_s);
-    }
-    return true;
+    return (qres_moment_read_iso(text, moment) ||
+            read_date_and_time(text, order, moment)) &&
+           is_in_range(moment->clock_ns);
 }
 
 /* ---- choice ------------------------------------------------------------- */
@@ -218,18 +190,16 @@ static unsigned score_member(const struct message_parser *parser,
     rank = rank_name((struct qres_cell){name.text + member->parent_size,
                                         name.size - member->parent_size},
                      unit);
-    if (member->is_time && !member->is_tag) {
-        return 2 * RANK_STRONG;
-    }
     if (setting != NULL) {
         return message_name_is(name, qres_cell_of(setting),
                                parser->options.separator);
     }
-    if (rank == RANK_NONE || member->is_tag) {
-        return 0;
-    }
-    if (member->parent_size != 0) {
-        return rank != RANK_WEAK && is_in_envelope(parser, member) ? rank : 0;
+    if (rank == RANK_NONE || member->parent_size != 0) {
+        bool is_chosen =
+            qres_cell_is(name, parser->options.dialect->time_field);
+
+        return rank > RANK_WEAK && is_in_envelope(parser, member) ? rank
+                                                                  : is_chosen;
     }
     /* A `date` without a time of day is the same in all rows of that day. */
     if (rank == RANK_WEAK && memchr(text.text, ':', text.size) == NULL &&
@@ -239,29 +209,70 @@ static unsigned score_member(const struct message_parser *parser,
     return RANK_STRONG + rank;
 }
 
-const struct message_member *message_time_find(struct message_parser *parser,
-                                               int64_t now_ns,
-                                               int64_t *time_ns) {
+static const struct message_member *
+choose_member(const struct message_parser *parser, int *unit,
+              struct qres_moment *moment) {
     const struct message_member *members = (void *)parser->members.data;
     size_t count = parser->members.size / sizeof *members;
     const struct message_member *best = NULL;
     unsigned best_score = 0;
 
     for (size_t i = 0; i < count && best_score < 2 * RANK_STRONG; i++) {
-        int unit = -1;
-        unsigned score = score_member(parser, &members[i], &unit);
-        int64_t found_ns;
+        int own_unit = -1;
+        unsigned score = score_member(parser, &members[i], &own_unit);
+        struct qres_moment own;
 
         if (score > best_score &&
-            read_timestamp(parser, message_member_text(parser, &members[i]),
-                           unit, series_seconds(now_ns), &found_ns)) {
+            read_timestamp(message_member_text(parser, &members[i]), own_unit,
+                           QRES_ORDER_NONE, &own)) {
             best = &members[i];
             best_score = score;
-            *time_ns = found_ns;
+            *unit = own_unit;
+            *moment = own;
         }
     }
-    if (best != NULL) {
-        parser->last_time_s = series_seconds(*time_ns);
-    }
     return best;
+}
+
+const struct message_member *
+message_time_choose(const struct message_parser *parser) {
+    struct qres_moment moment;
+    int unit;
+
+    return choose_member(parser, &unit, &moment);
+}
+
+int message_time_find(struct message_parser *parser,
+                      const struct device_message *message,
+                      const struct message_member **found, int64_t *time_ns,
+                      struct fault *fault) {
+    struct stream_dialect *dialect = parser->options.dialect;
+    int64_t now_s = series_seconds(message->now_ns);
+    struct qres_moment moment;
+    struct qres_cell text;
+    uint8_t order;
+    int unit;
+
+    *found = choose_member(parser, &unit, &moment);
+    if (*found == NULL) {
+        return QRES_OK;
+    }
+    text = message_member_text(parser, *found);
+    if (message->ahead.size != 0 &&
+        stream_dialect_needs_survey(dialect, text) &&
+        stream_dialect_survey_named(dialect,
+                                    message_member_name(parser, *found),
+                                    message->ahead) != QRES_OK) {
+        return fault_memory(fault);
+    }
+    if (!stream_dialect_order(dialect, text, now_s, &order)) {
+        return stream_dialect_refuse_date(dialect, text, fault);
+    }
+    if (order != QRES_ORDER_NONE &&
+        !read_timestamp(text, unit, order, &moment)) {
+        *found = NULL;
+    } else {
+        *time_ns = stream_dialect_place(dialect, &moment, now_s);
+    }
+    return QRES_OK;
 }

@@ -156,6 +156,16 @@ int named_rows_take_pairs(struct lines *lines, struct qres_cell line,
         lines->time_key.size = 0;
         result = qres_buffer_put(&lines->time_key, key.text, key.size);
     }
+    if (result == QRES_OK && lines->has_time &&
+        stream_dialect_needs_survey(lines->options->dialect, row.time)) {
+        result = stream_dialect_survey_named(lines->options->dialect,
+                                             qres_cell_bare(key),
+                                             line_input_ahead(lines));
+    }
+    if (result == QRES_OK && lines->has_time &&
+        !lines_accepts_date(lines, row.time)) {
+        return lines_refuse(lines, line, time);
+    }
     if (lines->has_time && keeps_time_column(lines, key)) {
         row.dropped = SIZE_MAX;
     }

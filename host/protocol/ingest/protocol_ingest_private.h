@@ -13,6 +13,8 @@
 
 /* Whether a column of this name is the row's timestamp in any position. */
 bool row_time_names_row(struct qres_cell name);
+/* Whether it names another event, whose time may never advance. */
+bool row_time_names_event(struct qres_cell name);
 
 /* ==== Device message (device_message.c) =================================== */
 
@@ -46,7 +48,6 @@ struct message_member {
     bool is_string;
     bool is_in_array;
     bool is_tag;
-    bool is_time; /* the caller has detected that it is the timestamp */
 };
 
 static inline struct qres_cell
@@ -89,13 +90,17 @@ int message_syntax_error(const struct json_scanner *scanner,
 
 /* Finds the timestamp among the members of a message. */
 
+/* The member that holds the row's timestamp, or NULL. Changes no state. */
+const struct message_member *
+message_time_choose(const struct message_parser *parser);
 /*
- * Returns the member that holds the row's timestamp and sets `time_ns`, or
- * returns NULL. The members' `is_tag` must be set.
+ * Sets `found` to that member, and `time_ns` unless it is NULL. Returns
+ * QRES_E_DATA if the date has two readings.
  */
-const struct message_member *message_time_find(struct message_parser *parser,
-                                               int64_t now_ns,
-                                               int64_t *time_ns);
+int message_time_find(struct message_parser *parser,
+                      const struct device_message *message,
+                      const struct message_member **found, int64_t *time_ns,
+                      struct fault *fault);
 
 /* ==== CSV output (csv_output.c) =========================================== */
 
@@ -107,12 +112,6 @@ int csv_output_next(struct qres_buffer *out, bool is_first,
                     struct qres_cell cell);
 /* A cell with spaces for its line breaks, as the header is a single line. */
 int csv_output_name(struct qres_buffer *out, struct qres_cell name);
-/* Writes 1.234,5 or 1 234,5 as 1234.5; false without such thousands. */
-bool csv_output_ungroup(struct qres_cell cell, char out[QRES_SHAPE_CELL_MAX]);
-/* A cell with a point for its decimal comma, and then without such marks. */
-int csv_output_number(struct qres_buffer *out, struct qres_cell cell);
-/* Whether commas in the numbers of a row are decimal marks. */
-bool csv_output_has_decimal_commas(struct qres_cell row, uint8_t separator);
 
 /* Whether a string without quotes could be read as a number or null. */
 bool csv_output_is_ambiguous(struct qres_cell string);
@@ -151,28 +150,6 @@ bool pairs_read(struct pairs *pairs, struct qres_cell line,
 bool pairs_is_quoted_string(struct qres_cell name, struct qres_cell value,
                             struct qres_cell numeric);
 
-/* ==== Stream dates (stream_dates.c) ======================================= */
-
-struct date_context {
-    uint8_t setting;         /* the configured order, or QRES_ORDER_NONE */
-    struct qres_cell header; /* may state the order */
-    struct qres_cell ahead;  /* lines that were received with the row */
-    int64_t now_s;
-    int64_t recorded_s; /* the last day of the stream; or 0 */
-};
-
-enum date_event {
-    DATE_EVENT_NONE,
-    DATE_EVENT_GUESSED, /* the first of a run of ambiguous rows */
-    DATE_EVENT_CHANGED  /* earlier rows were read in another order */
-};
-
-/* Updates dates->order for the next row, whose timestamp `cell` has `date`. */
-enum date_event stream_dates_add(struct stream_dates *dates,
-                                 const struct qres_short_date *date,
-                                 struct qres_cell cell,
-                                 const struct date_context *context);
-
 /* ==== Rows from named values (tick.c) ===================================== */
 
 #define TICK_COLUMNS_MOST 1000 /* a sender may be wild */
@@ -195,13 +172,10 @@ int tick_end(struct tick *tick, struct qres_buffer *head,
 
 #define SECOND_TIME_NAME "time.2" /* of a column that is not the timestamp */
 
-/* Whether the rows get tags, be it from the caller. */
-static inline bool lines_has_tags(const struct lines *lines) {
-    return lines->options != NULL && lines->options->key != NULL;
-}
-
+/* Whether all rows become series rows. */
 static inline bool lines_has_key(const struct lines *lines) {
-    return lines->put_series != NULL && lines_has_tags(lines);
+    return lines->put_series != NULL &&
+           (lines->options->key != NULL || lines->makes_series);
 }
 
 /* ---- lines.c ------------------------------------------------------------- */
@@ -210,23 +184,18 @@ static inline bool lines_has_key(const struct lines *lines) {
 int lines_parse(struct lines *lines, struct qres_cell line, const char *time);
 int lines_keep_text(struct lines *lines, struct qres_cell line,
                     const char *time);
+/* Reports lines->refusal and clears it, and keeps the line as text. */
+int lines_refuse(struct lines *lines, struct qres_cell line, const char *time);
 /* Puts the row in lines->tick, if one is begun. */
 int lines_put_tick(struct lines *lines);
 
 enum lines_notice {
     NOTICE_NAMES_CHANGED,
-    NOTICE_DATES_GUESSED,
-    NOTICE_DATES_CHANGED,
     NOTICE_DOUBTFUL_HEADER,
     NOTICE_STORED_PREAMBLE,
-    NOTICE_REPEATED_NAME,
-    NOTICE_SHORT_ROW,
     NOTICE_TIME_COLUMNS,
     NOTICE_FINER_CLOCK,
-    NOTICE_DOUBTFUL_TIMES,
-    NOTICE_NEGATIVE_FORM,
-    NOTICE_THOUSANDS,
-    NOTICE_UTF16
+    NOTICE_DOUBTFUL_TIMES
 };
 
 void lines_notify_once(struct lines *lines, enum lines_notice notice,
@@ -252,9 +221,46 @@ unsigned lines_rank_time(const struct lines *lines, struct qres_cell name,
 /* Whether a cell of such a column is a timestamp; if so, sets `time_format`. */
 bool lines_detect_time(struct lines *lines, struct qres_cell name,
                        struct qres_cell cell);
+/* Gives a format the order of the date in `cell`, if that is a short one. */
+void lines_order_date(struct lines *lines, struct qres_cell cell,
+                      char format[QRES_MOMENT_FORMAT_SIZE]);
+/* Whether that order is known; if not, sets lines->refusal. */
+bool lines_accepts_date(struct lines *lines, struct qres_cell cell);
 
-/* Updates lines->dates; false unless the cell has a date such as 06/11/25. */
-bool lines_follow_dates(struct lines *lines, struct qres_cell cell);
+/* ---- line_input.c -------------------------------------------------------- */
+
+/* The bytes of the input that a decoded text stands for. */
+uint64_t line_input_size(const struct lines *lines, struct qres_cell text);
+/*
+ * The text that has arrived from the current line on. It may be empty, lack the
+ * start of that line, and end within another.
+ */
+struct qres_cell line_input_ahead(const struct lines *lines);
+/* Parses the held text; the second only if it is overdue. */
+int line_input_release(struct lines *lines, const char *time);
+int line_input_tick(struct lines *lines, const char *time);
+/* Converts cells in a legacy encoding; `text` may then point into `room`. */
+int line_input_to_utf8(struct lines *lines, struct qres_cell *text,
+                       struct qres_buffer *room);
+
+/* ---- table_numbers.c ----------------------------------------------------- */
+
+/* `column` is a position in lines->head. */
+
+/* Learns from a row of the current table, while that has few. */
+int table_numbers_add(struct lines *lines, struct qres_cell row);
+/*
+ * Appends a cell of `row` to lines->row, with a decimal point and without
+ * thousands separators. Returns QRES_E_DATA and sets lines->refusal if it may
+ * be two different numbers.
+ */
+int table_numbers_put(struct lines *lines, struct qres_cell row, size_t column,
+                      struct qres_cell cell);
+/* The value of such a cell, without its quotes, in a series row. */
+struct series_value table_numbers_value(const struct lines *lines,
+                                        size_t column, struct qres_cell text);
+/* Forgets the table. */
+void table_numbers_free(struct lines *lines);
 
 /* ---- lines_preamble.c ---------------------------------------------------- */
 
@@ -283,6 +289,8 @@ int column_time_choose(struct lines *lines, struct qres_cell row,
                        size_t evident, struct time_key *key);
 /* The name of the column for a combined timestamp. */
 const char *column_time_name(const struct lines *lines);
+/* Returns QRES_E_DATA unless lines_accepts_date() accepts that of the row. */
+int column_time_check_date(struct lines *lines, struct qres_cell row);
 /* Combines the timestamp of the row in order.cells; it may be empty. */
 int column_time_combine(struct lines *lines, struct qres_cell *time);
 /* Warns once if the rows so far contradict their times. `cells` [key->count] */
@@ -297,7 +305,6 @@ struct named_row {
     struct qres_cell time; /* its own if lines->has_time, else `arrival` */
     size_t dropped;        /* the value that became `time`; or SIZE_MAX */
     bool is_part;
-    bool is_combined;      /* the first value is from column_time_combine() */
     struct qres_cell text; /* what is kept if the row is refused */
     const char *arrival;
 };
@@ -333,9 +340,15 @@ int series_lines_take(struct lines *lines, struct qres_cell line,
                       const char *time, bool *is_taken);
 /* The `key` setting selects its tags, if there is one. */
 int series_lines_put_row(struct lines *lines, const struct named_row *named);
+/* The same for a `row` that matches order.head, and its `line`. */
+int series_lines_put_table_row(struct lines *lines, struct qres_cell row,
+                               struct qres_cell line, const char *time);
 
 /* ---- line_framing.c ------------------------------------------------------ */
 
+/* Parses the lines that a decoded text completes. */
+int line_framing_take(struct lines *lines, struct qres_cell text,
+                      const char *time);
 /* Stops waiting for a closing quote that is overdue. */
 int line_framing_tick(struct lines *lines, const char *time);
 /* Parses all waiting bytes. */
@@ -359,6 +372,11 @@ bool delimited_is_row(const struct lines *lines, struct qres_cell line);
 bool delimited_fits(struct qres_cell line, uint8_t separator, size_t columns);
 /* Whether the line has the cells that a header row announced. */
 bool delimited_claims(const struct lines *lines, struct qres_cell line);
+/* The complete lines that arrived after the current one. */
+struct qres_cell delimited_ahead(const struct lines *lines);
+/* Takes the next row of the current table off them; false at its end. */
+bool delimited_next(const struct lines *lines, struct qres_cell *ahead,
+                    struct qres_cell *row);
 /* Puts a line that fits the current table. */
 int delimited_put_row(struct lines *lines, struct qres_cell line,
                       const char *time);
@@ -391,6 +409,8 @@ int odd_lines_finish(struct lines *lines);
 int column_order_plan(struct lines *lines, struct qres_cell row);
 /* Plans again if the row has the table's first timestamp. */
 int column_order_update(struct lines *lines, struct qres_cell row);
+/* Sets order->fields, unless it is set. */
+int column_order_name_fields(struct lines *lines);
 /* Replaces a row that matches lines->head by one that matches order->head. */
 int column_order_apply(struct lines *lines, struct qres_cell *row,
                        const char *time);

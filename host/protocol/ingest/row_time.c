@@ -19,6 +19,9 @@
 #define BEHIND_S  (31 * DAY_S) /* a backlog up to this age is ordinary */
 #define AHEAD_S   DAY_S        /* covers every time zone */
 #define YEAR_S    (365 * DAY_S)
+#define HOUR_S    3600
+/* In an hour that repeats, rows may be 10 minutes late or 50 minutes apart. */
+#define ONWARD_S 1200
 
 /* ---- names -------------------------------------------------------------- */
 
@@ -41,6 +44,29 @@ bool row_time_names_row(struct qres_cell name) {
     size = qres_column_words(name, words + 1);
     memcpy(words + 1 + size, "|", sizeof "|");
     return strstr(names, words) != NULL;
+}
+
+bool row_time_names_event(struct qres_cell name) {
+    char words[QRES_COLUMN_WORDS_SIZE];
+    struct qres_cell rest = {(const uint8_t *)words,
+                             qres_column_words(name, words)};
+    struct qres_cell word;
+    bool has_last = false;
+
+    while (qres_row_next_cell(&rest, QRES_BLANKS, &word)) {
+        if (word.size != 0 &&
+            is_word_in(" next since boot booted started reset install "
+                       "installed commissioned cal calibrated calibration "
+                       "serviced build built manufactured firmware expires "
+                       "expiry due sunrise sunset ",
+                       word)) {
+            return true;
+        }
+        has_last =
+            qres_cell_is(word, "last") ||
+            (has_last && !is_word_in(" changed updated reported ", word));
+    }
+    return has_last;
 }
 
 /* ---- cells -------------------------------------------------------------- */
@@ -101,17 +127,11 @@ static bool read_moment(const char *format, struct qres_cell cell,
 }
 
 bool row_time_read(const char *format, struct qres_cell cell,
-                   const struct time_zone *zone, int64_t near_s,
-                   int64_t *time_ns) {
+                   struct qres_moment *moment) {
     const int64_t limit_ns = QRES_MOMENT_FAR - 2 * DAY_S * SECOND_NS;
-    struct qres_moment moment;
 
-    if (!read_moment(format, cell, &moment) || moment.clock_ns > limit_ns ||
-        moment.clock_ns < -limit_ns) {
-        return false;
-    }
-    *time_ns = row_time_utc(&moment, zone, near_s);
-    return true;
+    return read_moment(format, cell, moment) && moment->clock_ns <= limit_ns &&
+           moment->clock_ns >= -limit_ns;
 }
 
 static bool is_current(const struct row_clock *clock, bool has_name,
@@ -140,6 +160,34 @@ bool row_time_detect(const struct row_clock *clock, struct qres_cell name,
     return qres_moment_read(format, cell, &moment) &&
            is_current(clock, name.size != 0,
                       qres_moment_utc(&moment) / 1000000000);
+}
+
+/* ---- repeated hours ----------------------------------------------------- */
+
+/* Hourly rows repeat their time once each device has had its turn. */
+int64_t row_course_expect(const struct row_course *course,
+                          const struct qres_moment *moment) {
+    int64_t last_s = series_seconds(course->utc_ns);
+
+    if (moment->clock_ns != course->clock_ns) {
+        return last_s + (course->step_s < 0 ? -ONWARD_S : ONWARD_S);
+    }
+    return llabs(course->step_s) == HOUR_S &&
+                   course->count >= course->count_before
+               ? last_s + course->step_s
+               : last_s;
+}
+
+void row_course_add(struct row_course *course, const struct qres_moment *moment,
+                    int64_t utc_ns) {
+    if (utc_ns != course->utc_ns) {
+        *course = (struct row_course){.utc_ns = utc_ns,
+                                      .step_s = series_seconds(utc_ns) -
+                                                series_seconds(course->utc_ns),
+                                      .count_before = course->count};
+    }
+    course->clock_ns = moment->clock_ns;
+    course->count++;
 }
 
 /* ---- outliers ----------------------------------------------------------- */

@@ -47,18 +47,20 @@ bool row_time_parse(struct qres_cell cell,
 
 /*
  * Reads a timestamp that is likely in `format`, which may be empty, but accepts
- * any other. `zone` applies if it has none; `near_s` is for time_zone_to_utc().
+ * any other.
  */
 bool row_time_read(const char *format, struct qres_cell cell,
-                   const struct time_zone *zone, int64_t near_s,
-                   int64_t *time_ns);
+                   struct qres_moment *moment);
 
 /* The seconds between the time that a moment shows and another. */
 int64_t row_time_distance(const struct qres_moment *moment, int64_t time_s);
 /* The first of the readings that are nearest to a time. */
 const struct qres_reading *row_time_nearest(const struct qres_reading *readings,
                                             size_t count, int64_t time_s);
-/* The instant of a moment, with `zone` and `near_s` as above. It saturates. */
+/*
+ * The instant of a moment, which saturates. `zone` applies if it has none, and
+ * `near_s` is for time_zone_to_utc().
+ */
 int64_t row_time_utc(const struct qres_moment *moment,
                      const struct time_zone *zone, int64_t near_s);
 
@@ -76,20 +78,24 @@ struct time_outliers {
 uint64_t time_outliers_add(struct time_outliers *outliers, int64_t time_s,
                            int64_t now_s);
 
-/* ==== Stream dates (stream_dates.c) ======================================= */
+/* ==== Repeated hours (row_time.c) ========================================= */
 
 /*
- * The order of day and month in a live stream. A row must be stored at once in
- * the file of its day, so each new date is decided from what has been received
- * so far. The rules are in spec/inference.md.
+ * When summer time ends, an hour of local times occurs twice. The rows before
+ * such a time show which instant it is. Zeroed: no rows.
  */
-
-/* Zeroed at the start of a stream. */
-struct stream_dates {
-    struct qres_short_date date; /* of the last row; no mark: there is none */
-    uint8_t order;               /* in which it was read */
-    bool is_certain;
-    bool is_guess_stored; /* rows were stored in an order that is a guess */
+struct row_course {
+    int64_t utc_ns; /* of the last row */
+    int64_t clock_ns;
+    int64_t step_s;        /* from the time before that */
+    uint32_t count;        /* of the rows with that time */
+    uint32_t count_before; /* and with the time before it */
 };
+
+/* The `near_s` of row_time_utc() for the next row. */
+int64_t row_course_expect(const struct row_course *course,
+                          const struct qres_moment *moment);
+void row_course_add(struct row_course *course, const struct qres_moment *moment,
+                    int64_t utc_ns);
 
 #endif

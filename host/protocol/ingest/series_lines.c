@@ -38,9 +38,7 @@ static int finish(struct lines *lines, int result, struct fault *fault,
 }
 
 static struct message_parser *prepare_parser(struct lines *lines) {
-    if (lines->options != NULL) {
-        lines->messages.options = *lines->options;
-    }
+    lines->messages.options = *lines->options;
     return &lines->messages;
 }
 
@@ -83,8 +81,7 @@ int series_lines_put_row(struct lines *lines, const struct named_row *named) {
     struct fault fault = {0};
     struct device_message message = {.now_ns =
                                          arrival_ns(lines, named->arrival),
-                                     .has_quoted_numbers = !lines->is_json,
-                                     .is_time_first = named->is_combined};
+                                     .has_quoted_numbers = !lines->is_json};
     const struct qres_cell cells[2] = {named->names, named->values};
     bool has_time =
         lines->has_time && lines_read_time(lines, named->time, &message.now_ns);
@@ -99,6 +96,47 @@ int series_lines_put_row(struct lines *lines, const struct named_row *named) {
         result = deliver(lines, &row, &fault);
     }
     return finish(lines, result, &fault, named->text, named->arrival);
+}
+
+static struct series_value read_table_cell(const void *context, size_t index,
+                                           struct qres_cell text) {
+    const struct lines *lines = context;
+
+    return index != 0 ? table_numbers_value(
+                            lines, lines->order.positions.items[index], text)
+                      : device_message_value(text);
+}
+
+/* A first cell that is not a valid timestamp remains a field. */
+int series_lines_put_table_row(struct lines *lines, struct qres_cell row,
+                               struct qres_cell line, const char *time) {
+    const struct column_order *order = &lines->order;
+    bool has_cell = order->has_time && !order->lacks_time;
+    struct table_row table = {.read = read_table_cell, .context = lines};
+    struct device_message message = {.now_ns = arrival_ns(lines, time),
+                                     .has_quoted_numbers = true,
+                                     .table = &table};
+    struct qres_cell cells[2] = {[1] = row};
+    struct fault fault = {0};
+    struct qres_cell first;
+    struct series_row series;
+    int result;
+
+    (void)qres_row_next_cell(&row, ',', &first);
+    table.has_own_time =
+        has_cell && lines_read_time(lines, first, &message.now_ns);
+    RETURN_IF_ERROR(column_order_name_fields(lines));
+    table.omits_first =
+        !has_cell || (table.has_own_time && !order->stores_time);
+    cells[0] = qres_buffer_view(&order->fields);
+    RETURN_IF_ERROR(
+        line_input_to_utf8(lines, &cells[1], &lines->input.converted));
+    result = device_message_from_csv(prepare_parser(lines), &message, cells,
+                                     &series, &fault);
+    if (result == QRES_OK) {
+        result = deliver(lines, &series, &fault);
+    }
+    return finish(lines, result, &fault, line, time);
 }
 
 /* ---- JSON ---------------------------------------------------------------- */
@@ -170,9 +208,16 @@ static int take_message(struct lines *lines, const struct topic_line *parts,
                         int64_t now_ns, struct fault *fault) {
     struct series_builder *builder = &lines->protocol.builder;
     struct device_message message = {.payload = parts->payload,
-                                     .now_ns = now_ns};
+                                     .now_ns = now_ns,
+                                     .ahead = line_input_ahead(lines)};
+    struct stream_dialect *dialect = lines->options->dialect;
+    uint8_t order;
 
     if (parts->time.size != 0 && !lines_use_arrival(lines)) {
+        if (!stream_dialect_order(dialect, parts->time, lines->clock.now_s,
+                                  &order)) {
+            return stream_dialect_refuse_date(dialect, parts->time, fault);
+        }
         (void)lines_read_time(lines, parts->time, &message.now_ns);
     }
     series_builder_reset(builder);
@@ -236,6 +281,23 @@ static int take_line_protocol(struct lines *lines, struct qres_cell line,
     return lines->put_series(lines->context, measurement, &row, fault);
 }
 
+/* The text ahead may lack the start of the line. */
+static int choose_time_field(struct lines *lines, struct qres_cell line,
+                             const char *time) {
+    struct qres_cell ahead;
+
+    if (!lines->options->dialect->seeks_time_field ||
+        !begins_json(line, false)) {
+        return QRES_OK;
+    }
+    ahead = line_input_ahead(lines);
+    return message_sample_choose(
+        prepare_parser(lines),
+        ahead.size > line.size && device_message_has_objects(ahead) ? ahead
+                                                                    : line,
+        arrival_ns(lines, time));
+}
+
 int series_lines_take(struct lines *lines, struct qres_cell line,
                       const char *time, bool *is_taken) {
     struct fault fault = {0};
@@ -245,6 +307,7 @@ int series_lines_take(struct lines *lines, struct qres_cell line,
                                     : detect_format(lines, line, &parts);
     int result;
 
+    RETURN_IF_ERROR(choose_time_field(lines, line, time));
     *is_taken = format != FORMAT_NONE;
     if (!*is_taken) {
         return QRES_OK;

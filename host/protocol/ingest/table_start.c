@@ -61,7 +61,8 @@ static int apply_reading(struct lines *lines, struct table_reading reading) {
 static int finish_start(struct lines *lines, const struct table_start *start) {
     int result;
 
-    lines->has_commas = false;
+    table_numbers_free(lines);
+    lines->options->dialect->is_surveyed = false;
     lines->order.untimed_rows = 0;
     lines->sample.size = 0;
     lines->last_row.size = 0;

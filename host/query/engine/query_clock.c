@@ -13,9 +13,7 @@
 
 #define MINUTE_AT   14 /* in 2026-12-20T10:00:00 */
 #define FRACTION_AT 19
-/* In an hour that repeats, rows may be 10 minutes late or 50 minutes apart. */
-#define AHEAD_S 1200
-#define NEAR_S  (2 * QUERY_DAY_S) /* from noon of the file's day */
+#define NEAR_S      (2 * QUERY_DAY_S) /* from noon of the file's day */
 
 void query_clock_start(struct query_clock *clock, const struct time_zone *zone,
                        int64_t day_s) {
@@ -156,8 +154,19 @@ struct query_instant query_clock_place(const struct query_clock *clock,
 
 void query_clock_follow(struct query_clock *clock,
                         const struct qres_moment *moment) {
-    clock->previous = query_clock_place(
-        clock, moment, series_seconds(clock->previous.utc_ns) + AHEAD_S);
+    struct row_course *course = &clock->course;
+
+    if (clock->zone == NULL) {
+        clock->previous = query_clock_place(clock, moment, 0);
+        return;
+    }
+    if (course->utc_ns != clock->previous.utc_ns) {
+        *course = (struct row_course){.utc_ns = clock->previous.utc_ns,
+                                      .clock_ns = clock->previous.clock_ns};
+    }
+    clock->previous =
+        query_clock_place(clock, moment, row_course_expect(course, moment));
+    row_course_add(course, moment, clock->previous.utc_ns);
 }
 
 bool query_clock_advance(struct query_clock *clock, struct qres_cell cell) {

@@ -54,6 +54,19 @@ bool input_settings_check_dates(const char *value, char reason[REASON_SIZE]) {
                           "expected dmy, mdy or ymd");
 }
 
+uint8_t input_settings_mark(const char *value) {
+    if (strcmp(value, "point") == 0) {
+        return '.';
+    }
+    return strcmp(value, "comma") == 0 ? ',' : 0;
+}
+
+bool input_settings_check_mark(const char *value, char reason[REASON_SIZE]) {
+    return input_settings_mark(value) != 0 ||
+           setting_refuse(reason, "invalid decimal-mark value", value,
+                          "expected point or comma");
+}
+
 static bool is_time_a_tag(const struct stream_setting *stream) {
     struct qres_cell name;
 
@@ -71,11 +84,10 @@ static bool check_stream(const struct stream_setting *stream,
                          char reason[REASON_SIZE]) {
     bool is_joined = stream->part != NULL ||
                      (stream->type != NULL && stream->type->is_joined);
-    const char *given = stream->key != NULL          ? "key"
-                        : stream->time != NULL       ? "time"
-                        : stream->time_zone != NULL  ? "time-zone"
-                        : stream->date_order != NULL ? "date-order"
-                                                     : NULL;
+    const char *given = stream->key != NULL         ? "key"
+                        : stream->time != NULL      ? "time"
+                        : stream->time_zone != NULL ? "time-zone"
+                                                    : NULL;
 
     if (is_joined && given != NULL) {
         (void)snprintf(reason, REASON_SIZE,

@@ -262,7 +262,8 @@ const struct setting_key setting_keys[] = {
                 "(../guides/recorder-input.md#set-the-timestamp). " NO_PARTS},
     {"time-zone", "STREAM=ZONE", TOPIC_STREAM,
      TEXT("`UTC`, `local`, offset or IANA name"), OF_STREAM(time_zone),
-     .check = input_settings_check_zone, .unset = "UTC",
+     .check = input_settings_check_zone,
+     .unset = "UTC, or the machine's zone if the first row is in it",
      .help = "time zone of timestamps that lack one: Europe/Berlin, +02:00 or "
              "local",
      .details = "See [Time zones]"
@@ -272,8 +273,12 @@ const struct setting_key setting_keys[] = {
      .help = "order of day, month and year in dates such as 06/11/25: dmy, "
              "mdy or ymd",
      .unset = "detect it",
-     .details =
-         "See [Dates](input-formats.md#dates-in-the-recorder). " NO_PARTS},
+     .details = "See [Dates](input-formats.md#dates-in-the-recorder)."},
+    {"decimal-mark", "STREAM=MARK", TOPIC_STREAM, TEXT("`point` or `comma`"),
+     OF_STREAM(decimal_mark), .check = input_settings_check_mark,
+     .help = "decimal mark of numbers such as 1.234: point or comma",
+     .unset = "detect it",
+     .details = "See [Tables](../guides/recorder-input.md#record-a-table)."},
     {"influx", "yes|no", TOPIC_HTTP, 9, BOOLEAN, OF(influx),
      .help = "accept InfluxDB line protocol at /write, /api/v2/write and "
              "/api/v3/write_lp, and InfluxQL at /query; requires --http, but "

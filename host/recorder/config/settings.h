@@ -75,10 +75,11 @@ struct stream_setting {
     char *place;                    /* file, or address and port; or NULL */
     const struct source_type *type; /* NULL: none yet */
     bool by_name;                   /* lines begin with names, see lines.c */
-    char *key;         /* fields that are tags, as "model,id"; or NULL */
-    char *time;        /* the field with the timestamp; or NULL */
-    char *time_zone;   /* of timestamps without one; or NULL */
-    char *date_order;  /* "dmy", "mdy" or "ymd"; or NULL */
+    char *key;          /* fields that are tags, as "model,id"; or NULL */
+    char *time;         /* the field with the timestamp; or NULL */
+    char *time_zone;    /* of timestamps without one; or NULL */
+    char *decimal_mark; /* "point" or "comma"; or NULL */
+    char *date_order;   /* "dmy", "mdy" or "ymd"; or NULL */
     char *link;        /* of predictive streams: a file or directory; or NULL */
     bool arrival_time; /* rows get it, whatever timestamp they have */
     struct uplink_settings uplinks;
@@ -374,5 +375,8 @@ bool settings_mqtt_check_files(const struct settings *settings,
 
 /* The broker of checked settings that have one. It points into them. */
 struct mqtt_broker settings_mqtt_broker(const struct settings *settings);
+
+/* The character for a value of decimal-mark; 0 if that is invalid. */
+uint8_t input_settings_mark(const char *value);
 
 #endif

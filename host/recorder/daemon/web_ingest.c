@@ -44,7 +44,6 @@ struct web_write {
     uv_timer_t timer; /* starts the next slice, or ends the wait for the disk */
     ARRAY(struct mark) marks; /* those not reached yet */
     bool is_post; /* to a named stream; its one slice has `line_count` rows */
-    const char *warning;     /* about its rows; or NULL */
     struct qres_buffer body; /* empty once it is parsed */
     size_t body_size;
     uint64_t sliced_ms;    /* when the last slice was parsed */
@@ -151,9 +150,6 @@ static void acknowledge(struct web_write *write, bool is_safe) {
         json_open_compact(&json, NULL, '{');
         json_count(&json, "rows", write->line_count);
         json_bool(&json, "safe", is_safe);
-        if (write->warning != NULL) {
-            json_text(&json, "warning", write->warning);
-        }
         json_close(&json, '}');
         http_answer(write->exchange, is_safe ? 200 : 202, HTTP_JSON, text,
                     json.size);
@@ -496,10 +492,11 @@ static void begin_slices(const struct web_call *call, int64_t precision_ns,
 /* `unit` is a symbol such as ms. */
 static void write_in_unit(const struct web_call *call, const char *unit,
                           const char *expected) {
-    int64_t precision_ns =
-        unit[0] == '\0' ? 1 : influxql_unit(qres_cell_of(unit));
+    int64_t precision_ns = influxql_unit(qres_cell_of(unit));
 
-    if (precision_ns == 0 || precision_ns > HOUR_NS) {
+    if (unit[0] == '\0') {
+        precision_ns = LINE_PRECISION_UNSTATED;
+    } else if (precision_ns == 0 || precision_ns > HOUR_NS) {
         char text[128];
 
         (void)snprintf(text, sizeof text,
@@ -643,12 +640,10 @@ void web_post(const struct web_call *call) {
     struct fault fault = {0};
     enum post_format format = POST_JSON;
     struct web_write *write = source != NULL ? begin_write(call) : NULL;
-    uint64_t export_count;
 
     if (write == NULL) {
         return;
     }
-    export_count = source->time.unused.export_count;
     if (!find_format(call->request->type, &format)) {
         refuse(write, 415, "type",
                "unsupported Content-Type: expected application/json, "
@@ -657,9 +652,6 @@ void web_post(const struct web_call *call) {
     } else if (source->type->post(source, format, body, &write->line_count,
                                   &fault) == QRES_OK) {
         write->is_post = true;
-        if (source->time.unused.export_count != export_count) {
-            write->warning = source->time.unused.warning;
-        }
         write->body_size = body.size;
         if (skip_sync(write, &source->stream)) {
             acknowledge(write, false);

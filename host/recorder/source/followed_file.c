@@ -84,7 +84,9 @@ static void restart_at(struct follow *follow, uint64_t offset) {
     struct position *kept = &follow->checkpoint.saved;
     struct lines *lines = &source->lines;
 
-    if (offset != 0 && offset == follow->at.offset - lines->begun.size) {
+    if (lines->input.layer.kind != TEXT_LAYER_NONE) {
+        offset += offset % 2; /* a line feed of UTF-16 has two bytes */
+    } else if (offset != 0 && offset == follow->at.offset - lines->begun.size) {
         lines->read -= lines->begun.size; /* that line is read again */
         lines->begun.size = 0;
     }

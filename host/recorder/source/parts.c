@@ -123,6 +123,7 @@ static int rename_columns(struct part *part, struct qres_cell head) {
 
 static int64_t time_of(const struct part *part, struct qres_cell row) {
     struct qres_cell time = {NULL, 0};
+    struct qres_moment arrival;
     int64_t time_ns;
 
     (void)qres_row_next_cell(&row, ',', &time);
@@ -131,8 +132,8 @@ static int64_t time_of(const struct part *part, struct qres_cell row) {
                    ? time_ns
                    : part->latest_ns;
     }
-    return row_time_read("%Y-%m-%dT%H:%M:%S", time, NULL, 0, &time_ns)
-               ? time_ns
+    return row_time_read("%Y-%m-%dT%H:%M:%S", time, &arrival)
+               ? qres_moment_utc(&arrival)
                : part->latest_ns;
 }
 
@@ -176,8 +177,9 @@ const char *parts_name(const struct part *part) {
 }
 
 uint64_t parts_waiting(const struct part *part) {
-    return part->rows == NULL ? lines_waiting(&part->source->lines)
-                              : part->source->lines.read - part->rows->line_at;
+    return part->rows == NULL
+               ? lines_waiting(&part->source->lines)
+               : lines_size_since(&part->source->lines, part->rows->line_at);
 }
 
 uint64_t parts_texts(const struct part *part) {
@@ -274,9 +276,8 @@ static int join(struct source *table, struct part *first) {
     int result;
 
     lines->has_time = true;
-    lines->options = first->source->lines.options; /* for its time zone */
+    lines->options = first->source->lines.options; /* for its dialect */
     lines->clock = first->source->lines.clock;
-    lines->dates = first->source->lines.dates;
     lines->is_json = true; /* put_cells makes quotes mean the same */
     if (first->source->lines.has_time) {
         memcpy(lines->time_format, first->source->lines.time_format,

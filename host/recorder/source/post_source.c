@@ -16,6 +16,7 @@ struct request {
     struct source *source;
     struct qres_cell body;
     int64_t now_ns;
+    struct stream_dialect dialect; /* a copy, until the body proves valid */
     struct message_parser parser;
     struct row_batch batch;
     struct series_index added;   /* the series that the stream lacks */
@@ -52,13 +53,17 @@ static int store_row(void *context, const struct series_row *row,
 
 static int collect_json(struct request *request) {
     const struct device_message message = {.payload = request->body,
-                                           .now_ns = request->now_ns};
+                                           .now_ns = request->now_ns,
+                                           .ahead = request->body};
 
     if (!device_message_has_objects(request->body)) {
         return fault_set(request->fault, QRES_E_DATA,
                          "the body contains no rows; send a JSON object or an "
                          "array of objects");
     }
+    RETURN_IF_ERROR(fault_code(
+        request->fault, message_sample_choose(&request->parser, request->body,
+                                              request->now_ns)));
     return device_message_parse(&request->parser, &message, collect_row,
                                 request, request->fault);
 }
@@ -112,32 +117,27 @@ struct table_reading {
     struct qres_buffer header; /* of the first row */
     bool has_other_header;
     bool has_preamble;
-    struct message_options options; /* of `lines` */
     uint64_t row_count;
 };
 
-static int collect_table_row(struct table_reading *reading,
-                             struct qres_cell header, struct qres_cell cells) {
-    struct request *request = reading->request;
-    const struct column_order *order = &reading->lines.order;
-    bool has_time = reading->lines.has_time && !order->lacks_time;
-    const struct device_message message = {
-        .now_ns = request->now_ns,
-        .has_quoted_numbers = !reading->lines.is_json,
-        .is_time_first = has_time && (request->source->options.time == NULL ||
-                                      order->combined.count != 0)};
-    struct qres_cell table[2] = {header, cells};
-    struct qres_cell arrival;
-    struct series_row row;
+static int on_table_series(void *context, struct qres_cell measurement,
+                           const struct series_row *row, struct fault *fault) {
+    struct table_reading *reading = context;
 
-    if (!has_time) { /* the line parser added the first cell */
-        (void)qres_row_next_cell(&table[0], ',', &arrival);
-        (void)qres_row_next_cell(&table[1], ',', &arrival);
+    (void)measurement;
+    reading->row_count++;
+    if (collect_row(reading->request, row, fault) != QRES_OK) {
+        *reading->fault = *fault;
     }
-    return device_message_from_csv(&request->parser, &message, table, &row,
-                                   reading->fault) != QRES_OK
-               ? reading->fault->result
-               : collect_row(request, &row, reading->fault);
+    return fault->result;
+}
+
+static void on_table_refusal(void *context, const char *reason) {
+    struct table_reading *reading = context;
+
+    if (reading->fault->result == QRES_OK) {
+        (void)fault_set(reading->fault, QRES_E_DATA, "%s", reason);
+    }
 }
 
 static int on_table_row(void *context, bool is_text, struct qres_cell header,
@@ -145,6 +145,7 @@ static int on_table_row(void *context, bool is_text, struct qres_cell header,
     struct table_reading *reading = context;
     struct qres_buffer *first = &reading->header;
 
+    RETURN_IF_ERROR(reading->fault->result);
     if (is_text) {
         struct qres_cell arrival;
 
@@ -165,8 +166,7 @@ static int on_table_row(void *context, bool is_text, struct qres_cell header,
     }
     reading->has_other_header |=
         !qres_cell_same(qres_buffer_view(first), header);
-    return reading->is_collecting ? collect_table_row(reading, header, cells)
-                                  : QRES_OK;
+    return QRES_OK;
 }
 
 /* NULL, or what is wrong with a body whose lines all became rows. */
@@ -205,38 +205,34 @@ static void on_table_notice(void *context, const char *message) {
     news("%s: %s", reading->request->source->stream.config.name, message);
 }
 
-/* The message parser applies a `time` setting that names a single field. */
 static void prepare_lines(struct table_reading *reading) {
-    const struct source *source = reading->request->source;
-    const char *time = source->options.time;
-    bool is_list = time != NULL && strchr(time, ',') != NULL;
+    struct request *request = reading->request;
 
-    reading->options = source->options;
-    reading->options.time = is_list ? time : NULL;
-    reading->options.uses_arrival = false;
-    reading->lines =
-        (struct lines){.put = on_table_row,
-                       .context = reading,
-                       .options = &reading->options,
-                       .clock = {.now_s = wall_clock_s()},
-                       .preamble = {.is_open = true},
-                       .dates = source->lines.dates,
-                       .skips_time_search = !reading->is_collecting ||
-                                            source->options.uses_arrival ||
-                                            (time != NULL && !is_list),
-                       .recall = on_table_recall,
-                       .notify = on_table_notice,
-                       .notified = source->lines.notified};
+    request->dialect = request->source->time.dialect;
+    reading->lines = (struct lines){
+        .put = on_table_row,
+        .context = reading,
+        .options = &request->parser.options,
+        .put_series = reading->is_collecting ? on_table_series : NULL,
+        .reject = on_table_refusal,
+        .clock = request->source->lines.clock,
+        .preamble = {.is_open = true},
+        .makes_series = true,
+        .recall = on_table_recall,
+        .notify = on_table_notice,
+        .notified = request->source->lines.notified};
+    reading->lines.clock.now_s = series_seconds(request->now_ns);
 }
 
 /* Uses a parser of its own, so that an invalid body leaves no trace. */
 static int read_table(struct table_reading *reading) {
-    static const char now[] = "2000-01-01T00:00:00.000Z"; /* not kept */
     struct qres_cell body = reading->request->body;
     struct lines *lasting = &reading->request->source->lines;
     const char *problem;
+    char now[40];
     int result;
 
+    wall_clock_text(now);
     prepare_lines(reading);
     result =
         lines_take(&reading->lines, (const char *)body.text, body.size, now);
@@ -245,9 +241,6 @@ static int read_table(struct table_reading *reading) {
     }
     problem = result == QRES_OK ? check_table(reading) : NULL;
     lasting->notified = reading->lines.notified;
-    if (result == QRES_OK && problem == NULL) {
-        lasting->dates = reading->lines.dates;
-    }
     lines_free(&reading->lines);
     qres_buffer_free(&reading->header);
     return problem != NULL
@@ -290,6 +283,8 @@ static int put_series(struct request *request, enum post_format format) {
     struct table_reading reading = {
         .request = request, .fault = request->fault, .is_collecting = true};
 
+    request->dialect = request->source->time.dialect;
+    request->dialect.is_surveyed = false;
     if (format == POST_JSON ||
         (format == POST_TABLE && device_message_has_objects(request->body))) {
         RETURN_IF_ERROR(collect_json(request));
@@ -299,6 +294,7 @@ static int put_series(struct request *request, enum post_format format) {
     } else {
         RETURN_IF_ERROR(read_table(&reading));
     }
+    request->source->time.dialect = request->dialect;
     stream_note_input(&request->source->stream);
     return row_batch_visit(&request->batch, store_row, request->source,
                            request->fault);
@@ -341,6 +337,7 @@ static int post_body(struct source *source, enum post_format format,
                               .fault = fault};
     int result;
 
+    request.parser.options.dialect = &request.dialect;
     if (source->is_over || stream_is_full(&source->stream)) {
         return fault_set(fault, QRES_E_SPACE,
                          source->is_over

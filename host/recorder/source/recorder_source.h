@@ -145,45 +145,26 @@ struct repeated_times {
 /* ==== Source time (source_time.c) ========================================= */
 
 /*
- * Applies the settings time and time-zone, and checks key. Table rows are
- * stored as text, so queries need the zone too. They find it in
- * STATE/archive/STREAM/time-zone, which has one line. The file repeated-times
+ * Applies the settings about time, and checks time and key. source_dialect.c
+ * stores what the rows have decided. The file repeated-times
  * beside it carries "Repeated times" across a restart.
  */
 
 struct source;
 
-#define UNUSED_TIME_SLOT_COUNT   1024
-#define UNUSED_TIME_WARNING_SIZE 400
-
-/* The last value of a field of one device. */
-struct unused_time_slot {
-    uint32_t id; /* a hash of both */
-    int64_t time_ns;
-    int64_t arrival_s;
-};
-
-/* Timestamps in the fields of rows that have their time of arrival. */
-struct unused_time {
-    ARRAY(struct unused_time_slot) slots;
-    int64_t now_s;
-    uint32_t cell_count;   /* in that second */
-    uint64_t export_count; /* of changes that a live feed would not have */
-    bool has_warned;
-    char warning[UNUSED_TIME_WARNING_SIZE]; /* empty until a value changes */
-};
-
 struct source_time {
     const char *zone_name;  /* the setting; or NULL */
     struct time_zone *zone; /* or NULL */
     char *readings_path;    /* for the options; or NULL */
-    bool is_saved;          /* the file matches the setting */
+    struct stream_dialect dialect;
+    char chosen_zone[64]; /* by the rows; or empty */
+    bool has_dialect_to_save;
+    bool is_saved; /* and the file time-zone is up to date */
     bool has_logged_save;
     bool has_checked_field;
     bool has_checked_key;
     bool has_logged_arrival;
     struct qres_buffer stored_fields; /* see source_stored_names() */
-    struct unused_time unused;
 
     struct repeated_times repeats;
     bool has_loaded_repeats;

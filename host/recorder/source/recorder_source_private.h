@@ -53,7 +53,8 @@ void repeated_times_free(struct repeated_times *times);
 /* ==== Source time (source_time.c) ========================================= */
 
 /* Sets `source->options.zone`. Returns 0, or an error after logging it. */
-int source_time_init(struct source *source, const char *zone_name);
+int source_time_init(struct source *source,
+                     const struct stream_setting *setting);
 /*
  * Writes or removes the file unless that is done, and logs once if the first
  * rows all lack the field that `time` names, or those of `key`. Call it when
@@ -102,11 +103,10 @@ void source_end_input(struct source *source);
 void source_force_message(struct source *source, struct qres_cell message);
 /* Logs once that a row has got its time of arrival. */
 void source_time_note_arrival(struct source *source);
-/* Look for timestamps in such a row, and warn if they suggest an export. */
-void unused_time_note_row(struct source *source, const struct series_row *row);
-void unused_time_note_cells(struct source *source, struct qres_cell header,
-                            struct qres_cell cells);
-void unused_time_end(struct source *source);
+/* Sets the stream's dialect after text_input_open(); logs an error. */
+int source_dialect_open(struct source *source);
+/* Stores it, which must precede the rows that depend on it. */
+void source_dialect_save(struct source *source);
 /*
  * The heads of the stream's latest files, one per line. With `key`, a single
  * one has "time" and the fields that were stored before the first call.

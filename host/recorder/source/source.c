@@ -77,10 +77,6 @@ int source_init(struct source *source, const struct stream_setting *setting,
     source->options.key = setting->key;
     source->options.time = setting->time;
     source->options.uses_arrival = setting->arrival_time;
-    if (setting->date_order != NULL) {
-        source->options.date_order =
-            qres_date_order_of_name(setting->date_order);
-    }
     if (setting->link != NULL) {
         source->predictive = predictive_input_new(setting, &source->stream);
         if (source->predictive == NULL) {
@@ -90,7 +86,7 @@ int source_init(struct source *source, const struct stream_setting *setting,
     source->state = state_size == 0 ? NULL : calloc(1, state_size);
     return source->state == NULL && state_size != 0
                ? QRES_E_MEMORY
-               : source_time_init(source, setting->time_zone);
+               : source_time_init(source, setting);
 }
 
 int source_open(struct source *source) {
@@ -104,6 +100,9 @@ int source_open(struct source *source) {
         }
     }
     text_input_open(source);
+    if (source_dialect_open(source) != QRES_OK) {
+        return UV_EIO;
+    }
     source->is_open = true;
     source_time_update(source);
     result = source->type->open == NULL ? 0 : source->type->open(source);

@@ -1,16 +1,13 @@
 /*
- * source_time.c: applies the settings time and time-zone, and checks key.
+ * source_time.c: applies the settings about time, and checks time and key.
  *
  * Module: recorder/source.
  */
 #include "recorder_source_private.h"
 
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "directories.h"
 #include "series_snapshot.h"
 #include "wall_clock.h"
 
@@ -21,9 +18,10 @@
 #define REPEATS_SAVE_S 600 /* at least so long between writes, before the end */
 #define REPEAT_LOG_S   86400
 
-int source_time_init(struct source *source, const char *zone_name) {
+int source_time_init(struct source *source,
+                     const struct stream_setting *setting) {
     const struct stream_config *config = &source->stream.config;
-    struct fault fault = {0};
+    struct stream_dialect *dialect = &source->time.dialect;
 
     if (config->state != NULL && !config->is_test) {
         source->options.readings_path = source->time.readings_path =
@@ -33,13 +31,17 @@ int source_time_init(struct source *source, const char *zone_name) {
             return QRES_E_MEMORY;
         }
     }
-    source->time.zone_name = zone_name;
-    if (zone_name != NULL &&
-        time_zone_open(&source->time.zone, zone_name, &fault) != QRES_OK) {
-        news("%s: %s", source->stream.config.name, fault.reason);
+    source->options.dialect = dialect;
+    source->time.zone_name = setting->time_zone;
+    if (setting->date_order != NULL) {
+        dialect->date_order = qres_date_order_of_name(setting->date_order);
+        dialect->is_order_given = true;
     }
-    source->options.zone = source->time.zone;
-    return fault.result;
+    if (setting->decimal_mark != NULL) {
+        dialect->mark = input_settings_mark(setting->decimal_mark);
+        dialect->is_mark_given = true;
+    }
+    return QRES_OK;
 }
 
 void source_time_free(struct source *source) {
@@ -47,74 +49,6 @@ void source_time_free(struct source *source) {
     free(source->time.readings_path);
     repeated_times_free(&source->time.repeats);
     qres_buffer_free(&source->time.stored_fields);
-    ARRAY_FREE(&source->time.unused.slots);
-}
-
-/* ---- the file ----------------------------------------------------------- */
-
-/* "local" may mean another zone to the user or machine that runs a query. */
-static const char *resolve_name(const char *name, char target[PATH_MAX]) {
-    static const char database[] = "/zoneinfo/";
-    const char *found = getenv("TZ");
-    struct time_zone *zone;
-    struct fault ignored = {0};
-
-    if (strcmp(name, "local") != 0) {
-        return name;
-    }
-    if (found == NULL) {
-        ssize_t size = readlink("/etc/localtime", target, PATH_MAX - 1);
-
-        target[size < 0 ? 0 : size] = '\0';
-        found = target;
-    }
-    found = strstr(found, database) != NULL
-                ? strstr(found, database) + sizeof database - 1
-                : found + (found[0] == ':');
-    if (time_zone_open(&zone, found, &ignored) != QRES_OK) {
-        return name;
-    }
-    time_zone_close(zone);
-    return found;
-}
-
-/* Writes a file of the stream if it differs, or deletes it without bytes. */
-static int update_file(const struct stream_config *config, const char *name,
-                       struct qres_cell bytes, struct fault *fault) {
-    const char *path =
-        STATE_PATH("%s/archive/%s/%s", config->state, config->name, name);
-    struct qres_buffer old = {0};
-    bool is_same;
-
-    if (bytes.size == 0 && access(path, F_OK) == 0) {
-        return unlink(path) != 0 ? fault_system(fault, path)
-                                 : folder_keep(path, fault);
-    }
-    (void)state_file_read(path, &old, &(struct fault){0});
-    is_same = qres_cell_same(qres_buffer_view(&old), bytes);
-    qres_buffer_free(&old);
-    return is_same ? QRES_OK : state_file_write(path, 0, bytes, fault);
-}
-
-static void save_zone(struct source *source) {
-    const struct stream_config *config = &source->stream.config;
-    struct source_time *time = &source->time;
-    char line[PATH_MAX + 1] = "";
-    char target[PATH_MAX];
-    struct fault fault = {0};
-
-    if (time->zone_name != NULL) {
-        (void)snprintf(line, sizeof line, "%s\n",
-                       resolve_name(time->zone_name, target));
-    }
-    time->is_saved =
-        update_file(config, "time-zone", qres_cell_of(line), &fault) == QRES_OK;
-    if (!time->is_saved && !time->has_logged_save) {
-        time->has_logged_save = true;
-        news("%s: %s; queries may use the wrong time zone; retrying every "
-             "second",
-             config->name, fault.reason);
-    }
 }
 
 /* ---- repeated timestamps ------------------------------------------------ */
@@ -181,9 +115,11 @@ void source_time_check_row(struct source *source, struct series_row *row,
     enum time_repeat repeat;
     int64_t now_ns;
 
+    if (time->dialect.has_changed) {
+        source_dialect_save(source);
+    }
     if (!row->has_own_time) {
         source_time_note_arrival(source);
-        unused_time_note_row(source, row);
     }
     if (!series_row_can_merge(row) || config->is_test ||
         config->budget == NULL) {
@@ -329,7 +265,7 @@ void source_time_update(struct source *source) {
         return;
     }
     if (!source->time.is_saved) {
-        save_zone(source);
+        source_dialect_save(source);
     }
     if (source->time.has_new_repeats &&
         (source->is_over ||
@@ -337,9 +273,6 @@ void source_time_update(struct source *source) {
           llabs(wall_clock_s() - source->time.repeats_saved_s) >=
               REPEATS_SAVE_S))) {
         save_repeats(source);
-    }
-    if (source->is_over) {
-        unused_time_end(source);
     }
     if (source->options.time != NULL && !source->time.has_checked_field) {
         check_field(source);

@@ -124,9 +124,9 @@ static bool can_restart(const struct source *source) {
     return false;
 }
 
-/* source_report() has logged the error. */
+/* The error or the refusal has been logged. */
 static bool report_loss(const struct source *source) {
-    return source->read_error != 0;
+    return source->read_error != 0 || source->time.dialect.has_refused;
 }
 
 const struct source_type stdin_source = {

@@ -47,7 +47,9 @@ static int on_parsed(void *context, bool is_text, struct qres_cell header,
                            : lines_time(&source->lines, cells, &row.time_s);
     if (!row.has_own_time || source->lines.order.lacks_time) {
         source_time_note_arrival(source);
-        unused_time_note_cells(source, header, cells);
+    }
+    if (source->time.dialect.has_changed) {
+        source_dialect_save(source);
     }
     return source->part != NULL
                ? parts_put(source->part, header, cells)

@@ -90,6 +90,11 @@ const struct state_entry state_table[] = {
     {"archive/*/time-columns", SYNC_ALWAYS, COPY_ROWS, &sealed_file_kind,
      .removal = "the next rows decide again how their time of day is read",
      .contents = "How several columns form the timestamps of its rows"},
+    {"archive/*/dialect", SYNC_ALWAYS, COPY_ROWS, &sealed_file_kind,
+     .removal = "set time-zone, time, date-order and decimal-mark if the rows "
+                "need them",
+     .contents = "The zone, timestamp field, date order and decimal mark that "
+                 "its rows have shown"},
     {"archive/*/measurements", SYNC_ALWAYS, COPY_ROWS, &patterned_file_kind,
      .shape = TEXT_LINES,
      .removal = "query its earlier measurements by their own names",

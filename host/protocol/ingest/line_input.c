@@ -1,0 +1,179 @@
+/*
+ * line_input.c: decodes an input, and lets the parsers look ahead in it.
+ *
+ * Module: protocol/ingest. Spec: spec/recorder.md 1. The parsers get UTF-16 as
+ * UTF-8, but their offsets count the bytes of the input, so that a followed
+ * file can be resumed.
+ */
+#include <string.h>
+
+#include "protocol_ingest_private.h"
+
+#define HELD_SIZE_MAX  ((size_t)4 << 20) /* as for a pipe of `qres compress` */
+#define HELD_TICKS_MAX 5
+
+/* ---- sizes --------------------------------------------------------------- */
+
+uint64_t line_input_size(const struct lines *lines, struct qres_cell text) {
+    uint64_t size = 0;
+
+    if (lines->input.layer.kind == TEXT_LAYER_NONE) {
+        return text.size;
+    }
+    for (size_t i = 0; i < text.size; i++) {
+        bool begins_character = (text.text[i] & 0xc0) != 0x80;
+
+        size += 2u * begins_character + 2u * (text.text[i] >= 0xf0);
+    }
+    return size;
+}
+
+uint64_t lines_size_since(const struct lines *lines, uint64_t offset) {
+    const struct line_input *input = &lines->input;
+
+    return lines->read - offset + input->layer.held_size +
+           line_input_size(lines, qres_buffer_view(&input->held));
+}
+
+struct qres_cell line_input_ahead(const struct lines *lines) {
+    const struct line_input *input = &lines->input;
+    struct qres_cell text = input->chunk;
+    size_t at = input->chunk_read;
+
+    for (uint64_t back = lines->read - lines->line_at; at != 0 && back != 0;) {
+        uint64_t size =
+            line_input_size(lines, (struct qres_cell){text.text + --at, 1});
+
+        back -= size < back ? size : back;
+    }
+    return text.size != 0 ? qres_cell_after(text, at) : text;
+}
+
+/* ---- holding ------------------------------------------------------------- */
+
+/* Whether the last lines have a date whose order only later rows can show. */
+static bool ends_in_open_date(const struct lines *lines,
+                              struct qres_cell text) {
+    struct stream_dialect trial = *lines->options->dialect;
+    struct qres_short_date date;
+    size_t from = text.size;
+
+    for (unsigned breaks = 0; from != 0 && breaks < 2; from--) {
+        breaks += text.text[from - 1] == '\n';
+    }
+    text = qres_cell_after(text, from);
+    return qres_date_find(&text, &date) &&
+           stream_dialect_weigh(&trial, &date, lines->clock.now_s) ==
+               QRES_ORDER_NONE;
+}
+
+static bool must_hold(const struct lines *lines, struct qres_cell text) {
+    return lines->preamble.is_open && !lines->by_name &&
+           lines->put_raw == NULL && !lines_use_arrival(lines) &&
+           text.size < HELD_SIZE_MAX && ends_in_open_date(lines, text);
+}
+
+static int parse_chunk(struct lines *lines, struct qres_cell text,
+                       const char *time) {
+    struct line_input *input = &lines->input;
+    struct stream_dialect *dialect = lines->options->dialect;
+    int result;
+
+    dialect->is_surveyed &=
+        dialect->date_order != QRES_ORDER_NONE && !lines->preamble.is_open;
+    input->chunk = text;
+    result = line_framing_take(lines, text, time);
+    input->chunk = (struct qres_cell){NULL, 0};
+    input->chunk_read = 0;
+    input->chunk_at += text.size;
+    return result;
+}
+
+int line_input_release(struct lines *lines, const char *time) {
+    struct qres_buffer held = lines->input.held;
+    int result;
+
+    lines->input.held = (struct qres_buffer){0};
+    lines->input.ticks = 0;
+    result = held.size != 0 ? parse_chunk(lines, qres_buffer_view(&held), time)
+                            : QRES_OK;
+    qres_buffer_free(&held);
+    return result;
+}
+
+int line_input_tick(struct lines *lines, const char *time) {
+    struct line_input *input = &lines->input;
+    bool was_idle = input->is_idle;
+
+    input->is_idle = true;
+    return input->held.size != 0 &&
+                   (was_idle || ++input->ticks == HELD_TICKS_MAX)
+               ? line_input_release(lines, time)
+               : QRES_OK;
+}
+
+/* ---- decoding ------------------------------------------------------------ */
+
+static void detect_layer(struct lines *lines, struct qres_cell first) {
+    struct text_encoding encoding = {0};
+
+    if (lines->put_raw == NULL) {
+        (void)text_encoding_find_utf16(&encoding, first, &(struct fault){0});
+    }
+    lines->input.layer = (struct text_layer_state){.kind = encoding.layer};
+}
+
+int lines_take(struct lines *lines, const char *bytes, size_t size,
+               const char *time) {
+    struct line_input *input = &lines->input;
+    struct qres_cell text = {(const uint8_t *)bytes, size};
+
+    if (size == 0) {
+        return QRES_OK;
+    }
+    if (!input->has_begun && lines->preamble.is_open) {
+        detect_layer(lines, text);
+    }
+    input->has_begun = true;
+    input->is_idle = false;
+    if (input->layer.kind != TEXT_LAYER_NONE) {
+        RETURN_IF_ERROR(
+            text_layer_apply(&input->layer, text, false, &input->held));
+    } else if (input->held.size != 0 || must_hold(lines, text)) {
+        RETURN_IF_ERROR(csv_output_raw(&input->held, text));
+    } else {
+        return parse_chunk(lines, text, time);
+    }
+    return input->held.size != 0 &&
+                   must_hold(lines, qres_buffer_view(&input->held))
+               ? QRES_OK
+               : line_input_release(lines, time);
+}
+
+/* A text that is implausible in the guessed encoding keeps its bytes. */
+int line_input_to_utf8(struct lines *lines, struct qres_cell *text,
+                       struct qres_buffer *room) {
+    struct line_input *input = &lines->input;
+    struct qres_cell ahead = line_input_ahead(lines);
+    struct text_converter converter = {.keeps_invalid = true};
+    int result = QRES_OK;
+
+    if (text_is_utf8(*text)) {
+        return QRES_OK;
+    }
+    if (input->survey.legacy == 0 && ahead.size != 0) {
+        ahead.size = text_complete_size(ahead);
+        encoding_survey_add(&input->survey, ahead);
+    }
+    if (!encoding_survey_is_enough(&input->survey)) {
+        encoding_survey_add(&input->survey, *text);
+    }
+    converter.encoding = encoding_guess(&input->survey);
+    if (!converter.encoding.is_doubtful) {
+        room->size = 0;
+        result = text_to_utf8(&converter, *text, room);
+        *text = qres_buffer_view(room);
+    }
+    text_converter_close(&converter);
+    return result;
+}
