@@ -14,7 +14,7 @@
 #include "qres/hash.h"
 
 /* Raise it whenever the previous release would misread the directory. */
-#define STATE_VERSION 3
+#define STATE_VERSION 4
 
 enum { GUARD_VERSION = 7, GUARD_SUM = 20 };
 

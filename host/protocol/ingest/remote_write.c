@@ -204,7 +204,6 @@ static int read_prom_sample(struct remote_write *parser,
     *row = (struct series_row){.time_ns = time_ms * SAMPLE_UNIT_NS,
                                .key = parser->key,
                                .has_own_time = true,
-                               .is_point = true,
                                .fields = &parser->field,
                                .field_count = 1};
     return QRES_OK;

@@ -142,7 +142,8 @@ static int begin_hour(struct rollup_builder *builder, struct qres_cell key,
                                         start_ns + (start_ns == INT64_MIN),
                                     .sequence = builder->hour_count,
                                     .revision = builder->hour_count,
-                                    .has_own_time = true};
+                                    .has_own_time = true,
+                                    .is_point = key.size != 0};
 
     if (run_builder_is_full(&builder->hours)) {
         RETURN_IF_ERROR(flush_hours(builder, key));
@@ -253,7 +254,7 @@ static uint64_t count_hours(const struct series_sources *sources,
     return count;
 }
 
-/* `sources` has the segment and then its successors. */
+/* `sources` has the segment and then those that overlap it. */
 static int add_segment(struct rollup_builder *builder,
                        const struct series_sources *sources) {
     const struct series_selection selection = {
@@ -272,11 +273,32 @@ static int add_segment(struct rollup_builder *builder,
     return builder->fault->result;
 }
 
+/* Opens the successors of a segment, or else those whose successor it is. */
+static int open_overlapping(const struct segment_list *list,
+                            const struct segment *source, bool are_later,
+                            struct series_sources *sources,
+                            struct fault *fault) {
+    for (size_t i = 0; i < list->count; i++) {
+        const struct segment *other = &list->segments[i];
+
+        if (are_later ? rollup_is_successor(other, source)
+                      : rollup_is_successor(source, other)) {
+            struct segment_reader *reader = &sources->readers[sources->count++];
+
+            RETURN_IF_ERROR(segment_reader_open(
+                reader, segment_path(list, other), SEGMENT_CLOSED, fault));
+            segment_reader_hide_deleted(reader, list, other);
+        }
+    }
+    return QRES_OK;
+}
+
 static int summarise_segment(struct rollup_builder *builder, const char *path,
                              const struct segment_list *list, size_t index,
                              bool is_required, struct series_sources *sources) {
     const struct segment *source = &list->segments[index];
     struct segment_reader *readers = sources->readers;
+    bool has_readings = false;
 
     RETURN_IF_ERROR(segment_reader_open(&readers[sources->count++],
                                         segment_path(list, source),
@@ -287,18 +309,20 @@ static int summarise_segment(struct rollup_builder *builder, const char *path,
             ROWS_PER_HOUR_MIN * count_hours(sources, builder->fault)) {
         return builder->fault->result;
     }
-    for (size_t i = 0; i < list->count; i++) {
-        if (rollup_is_successor(&list->segments[i], source)) {
-            RETURN_IF_ERROR(
-                segment_reader_open(&readers[sources->count++],
-                                    segment_path(list, &list->segments[i]),
-                                    SEGMENT_CLOSED, builder->fault));
-        }
-    }
+    RETURN_IF_ERROR(
+        open_overlapping(list, source, true, sources, builder->fault));
     builder->source = &readers->summary;
     builder->has_times = is_required;
     builder->seen_sequence =
         is_required && sources->count > 1 ? list->end_sequence : 0;
+    /* Earlier rows decide how readings merge. */
+    for (size_t i = 0; i < sources->count; i++) {
+        has_readings |= readers[i].summary.has_readings;
+    }
+    if (has_readings) {
+        RETURN_IF_ERROR(
+            open_overlapping(list, source, false, sources, builder->fault));
+    }
     /* A search pays only for a rollup that will outlive its rows. */
     builder->outline.is_quick = !is_required;
     RETURN_IF_ERROR(open_builder(builder, path));

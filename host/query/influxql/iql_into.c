@@ -134,7 +134,10 @@ struct into_stage {
     uint64_t row_count;
     int64_t last_ns; /* in this series of the source; or INT64_MIN */
     bool has_equal_times;
+    /* The last row waits, with its builder, until the next one is known. */
     struct series_builder builder;
+    struct series_builder last_builder;
+    struct series_row last;
     struct row_delivery delivery;
 };
 
@@ -198,6 +201,12 @@ static void build_into_row(struct into_stage *into,
     }
 }
 
+static int deliver_last_row(struct into_stage *into, struct fault *fault) {
+    return into->row_count != 0 && fault->result == QRES_OK
+               ? row_delivery_put(&into->delivery, &into->last, fault)
+               : fault->result;
+}
+
 static int put_into_row(struct row_sink *sink, int64_t time_ns,
                         const struct series_value *values) {
     struct into_stage *into = (struct into_stage *)sink;
@@ -207,6 +216,7 @@ static int put_into_row(struct row_sink *sink, int64_t time_ns,
     struct series_row row = {.time_ns = time_ns + (time_ns == INT64_MIN),
                              .has_own_time = true,
                              .is_point = true};
+    struct series_builder spare = into->last_builder;
 
     into->has_rows = true;
     build_into_row(into, values);
@@ -217,15 +227,24 @@ static int put_into_row(struct row_sink *sink, int64_t time_ns,
         return fault->result;
     }
     RETURN_IF_ERROR(series_builder_finish(&into->builder, &row, fault));
-    into->has_equal_times |= row.time_ns == into->last_ns;
+    /* Copied rows of one series and time must not replace each other. */
+    if (row.time_ns == into->last_ns && iql_call_count(into->plan) == 0 &&
+        !into->plan->has_subquery) {
+        into->has_equal_times = true;
+        into->last.is_point = row.is_point = row.key.size == 0;
+    }
+    RETURN_IF_ERROR(deliver_last_row(into, fault));
+    into->last = row;
     into->last_ns = row.time_ns;
+    into->last_builder = into->builder;
+    into->builder = spare;
     if (into->row_count++ == 0) {
         RETURN_IF_ERROR(database_stream_for_write(
             into->delivery.state, statement->target->database,
             statement->target->policy, into->measurement, into->delivery.stream,
             fault));
     }
-    return row_delivery_put(&into->delivery, &row, fault);
+    return QRES_OK;
 }
 
 static uint64_t store_measurement(const struct iql_plan *plan,
@@ -244,16 +263,16 @@ static uint64_t store_measurement(const struct iql_plan *plan,
 
     iql_select_rows(plan, name, &into.sink,
                     series.count != 0 || series.offset != 0);
-    /* Table rows, arrival times and untagged rows of release 0.4 can repeat. */
-    if (is_source_intact(query) && into.has_equal_times &&
-        iql_call_count(plan) == 0 && !plan->has_subquery) {
+    if (is_source_intact(query) && into.has_equal_times) {
         iql_warn(query,
-                 "%.*s has rows with equal tags and time; the copy keeps only "
-                 "the last value of each field",
+                 "%.*s has rows with equal tags and time; the copy merges "
+                 "those that have no tags or no differing values",
                  IQL_SHOWN(name));
     }
+    (void)deliver_last_row(&into, &query->control.fault);
     (void)row_delivery_close(&into.delivery, &query->control.fault);
     series_builder_free(&into.builder);
+    series_builder_free(&into.last_builder);
     qres_buffer_free(&into.key);
     iql_release(query, mark);
     query->point_count = point_count;

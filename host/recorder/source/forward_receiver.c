@@ -280,6 +280,7 @@ forward_receiver_take(struct forward_receiver *receiver,
         return NULL;
     }
     if (request->epoch == 0) {
+        reply.position = FORWARD_KEEPS_READINGS;
         send_reply(&reply, FORWARD_ACCEPTED, receiver->own_site);
         return NULL;
     }

@@ -55,6 +55,7 @@ static uint64_t count_from(struct segment_reader *segment, uint64_t position) {
                                          .range = ALL_TIME,
                                          .fields = &(struct name_table){0},
                                          .has_sequences = true,
+                                         .is_for_storage = true,
                                          .on_damage = count_unreadable,
                                          .context = &count};
     const struct series_run *run;

@@ -45,7 +45,7 @@ static int collect_row(void *context, const struct series_row *row,
 
 static int store_row(void *context, const struct series_row *row,
                      struct fault *fault) {
-    return source_put_row(context, *row, true, fault);
+    return source_put_row(context, *row, fault);
 }
 
 /* ---- JSON and line protocol --------------------------------------------- */

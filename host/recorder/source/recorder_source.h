@@ -114,25 +114,15 @@ void measurement_input_free(struct measurement_input *input);
 /* ==== Repeated times (repeated_times.c) =================================== */
 
 /*
- * Finds rows that would replace a reading of the same time. Tagged rows with
- * equal timestamps merge. That suits a retry or a correction, but a device
- * whose clock has stopped, or a bridge that repeats a cached time, would leave
- * one row of all its readings.
+ * Finds devices whose clock has stopped, and bridges that repeat a cached time.
+ * Their timestamp is stale: it cannot be that of their readings.
  */
-
-enum time_repeat {
-    REPEAT_NONE,     /* the row replaces no other value */
-    REPEAT_REPLACES, /* it does, but the clock seems to run */
-    REPEAT_STALE     /* the time cannot be that of its readings */
-};
 
 /* The last timestamp of a series. */
 struct series_time {
     int64_t time_ns;
-    int64_t arrival_ns; /* of its first row; 0: there is none */
-    uint64_t replaced;  /* a bit for each replaced value, to know retries */
-    uint32_t checksum;  /* of the value that is stored at that time */
-    bool has_advanced;  /* it followed an earlier one */
+    int64_t arrival_ns; /* of its first row */
+    uint64_t values;    /* a bit for each value at that time, to know retries */
     bool is_stale;
 };
 
@@ -147,8 +137,7 @@ struct repeated_times {
 /*
  * Applies the settings time and time-zone, and checks key. Table rows are
  * stored as text, so queries need the zone too. They find it in
- * STATE/archive/STREAM/time-zone, which has one line. The file repeated-times
- * beside it carries "Repeated times" across a restart.
+ * STATE/archive/STREAM/time-zone, which has one line.
  */
 
 struct source;
@@ -186,11 +175,7 @@ struct source_time {
     struct unused_time unused;
 
     struct repeated_times repeats;
-    bool has_loaded_repeats;
-    bool has_new_repeats;    /* rows have come since the file was written */
-    bool has_new_stale_time; /* which is worth a write before the end */
-    int64_t repeats_saved_s;
-    int64_t repeat_logged_s[REPEAT_STALE + 1];
+    int64_t stale_logged_s;
 };
 
 /* ==== Source (source.c) =================================================== */

@@ -36,18 +36,13 @@ void measurement_input_tick(struct source *source);
 
 /* ==== Repeated times (repeated_times.c) =================================== */
 
-/* Takes the next row. Remembers up to twice `series_max` series. */
-enum time_repeat repeated_times_add(struct repeated_times *times,
-                                    const struct series_row *row,
-                                    int64_t now_ns, uint32_t series_max);
 /*
- * Appends the timestamps that were stale or old on arrival, so that the first
- * row after a restart is checked too. Returns 0 or QRES_E_MEMORY.
+ * Takes the next row, and returns whether its timestamp is stale. Remembers up
+ * to twice `series_max` series.
  */
-int repeated_times_format(const struct repeated_times *times,
-                          struct qres_buffer *out);
-/* Restores them, as far as they are readable. */
-void repeated_times_parse(struct repeated_times *times, struct qres_cell bytes);
+bool repeated_times_add(struct repeated_times *times,
+                        const struct series_row *row, int64_t now_ns,
+                        uint32_t series_max);
 void repeated_times_free(struct repeated_times *times);
 
 /* ==== Source time (source_time.c) ========================================= */
@@ -61,12 +56,10 @@ int source_time_init(struct source *source, const char *zone_name);
  */
 void source_time_update(struct source *source);
 /*
- * Warns if a row would replace a reading because it repeats a timestamp. Where
- * messages are live, a row with a stale one gets its time of arrival instead,
- * unless it `is_explicit` as in line protocol.
+ * Where messages are live, a reading with a stale timestamp gets its time of
+ * arrival instead.
  */
-void source_time_check_row(struct source *source, struct series_row *row,
-                           bool is_explicit);
+void source_time_check_row(struct source *source, struct series_row *row);
 void source_time_free(struct source *source);
 
 /* ==== Source (source.c) =================================================== */
@@ -114,7 +107,7 @@ void unused_time_end(struct source *source);
 struct qres_cell source_stored_names(struct source *source);
 /* Calls source_time_check_row(), and stores the row unless a replay has it. */
 int source_put_row(struct source *source, struct series_row row,
-                   bool is_explicit, struct fault *fault);
+                   struct fault *fault);
 /* Ends an incomplete line and row, so that the next bytes begin new ones. */
 void source_end_line(struct source *source);
 /* Whether it must pause or drop input, also for the measurements it feeds. */

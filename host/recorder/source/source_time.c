@@ -17,9 +17,7 @@
 /* A few messages, such as a device's status, may well lack the timestamp. */
 #define ROWS_WITHOUT_TIME_MIN 10
 
-#define REPEATS_FILE   "repeated-times"
-#define REPEATS_SAVE_S 600 /* at least so long between writes, before the end */
-#define REPEAT_LOG_S   86400
+#define STALE_LOG_S 86400
 
 int source_time_init(struct source *source, const char *zone_name) {
     const struct stream_config *config = &source->stream.config;
@@ -119,94 +117,37 @@ static void save_zone(struct source *source) {
 
 /* ---- repeated timestamps ------------------------------------------------ */
 
-/* A file may be read late, and a request may be a correction. */
+/* A file may be read late, and a request may carry a backlog. */
 static bool is_live(const struct source *source) {
     return source->type == &topic_source || source->type == &udp_source;
 }
 
-static void load_repeats(struct source *source) {
-    const struct stream_config *config = &source->stream.config;
-    struct qres_buffer bytes = {0};
-
-    source->time.has_loaded_repeats = true;
-    (void)state_file_read(
-        STATE_PATH("%s/archive/%s/" REPEATS_FILE, config->state, config->name),
-        &bytes, &(struct fault){0});
-    if (bytes.size != 0) {
-        repeated_times_parse(&source->time.repeats, qres_buffer_view(&bytes));
-    }
-    qres_buffer_free(&bytes);
-}
-
-static void save_repeats(struct source *source) {
+void source_time_check_row(struct source *source, struct series_row *row) {
     const struct stream_config *config = &source->stream.config;
     struct source_time *time = &source->time;
-    struct qres_buffer bytes = {0};
-    struct fault fault = {0};
-
-    time->has_new_repeats = time->has_new_stale_time = false;
-    time->repeats_saved_s = wall_clock_s();
-    if (repeated_times_format(&time->repeats, &bytes) == QRES_OK &&
-        update_file(config, REPEATS_FILE, qres_buffer_view(&bytes), &fault) !=
-            QRES_OK) {
-        news("%s: %s; after a restart, a row with a stale timestamp may "
-             "replace an earlier one",
-             config->name, fault.reason);
-    }
-    qres_buffer_free(&bytes);
-}
-
-static void log_repeat(struct source *source, const struct series_row *row,
-                       enum time_repeat repeat) {
-    const char *name = source->stream.config.name;
-    const struct qres_cell sender =
-        row->key.size != 0 ? row->key : qres_cell_of("a row");
-
-    if (!news_is_due(&source->time.repeat_logged_s[repeat], REPEAT_LOG_S)) {
-        return;
-    }
-    news("%s: warning: %.*s repeats the timestamp %s with other values, %s; if "
-         "the timestamps are not those of the readings, set arrival-time",
-         name, (int)(sender.size < 100 ? sender.size : 100),
-         (const char *)sender.text,
-         UTC_TEXT(series_seconds(row->time_ns), SECOND),
-         repeat == REPEAT_STALE ? "so such rows get their time of arrival"
-                                : "which replace the earlier ones");
-}
-
-void source_time_check_row(struct source *source, struct series_row *row,
-                           bool is_explicit) {
-    const struct stream_config *config = &source->stream.config;
-    struct source_time *time = &source->time;
-    enum time_repeat repeat;
     int64_t now_ns;
 
     if (!row->has_own_time) {
         source_time_note_arrival(source);
         unused_time_note_row(source, row);
     }
-    if (!series_row_can_merge(row) || config->is_test ||
+    /* The setting `time` states that the field is the time of the readings. */
+    if (!is_live(source) || source->options.time != NULL ||
+        series_row_class(row) != CLASS_READING || config->is_test ||
         config->budget == NULL) {
         return;
     }
-    if (!time->has_loaded_repeats && is_live(source)) {
-        load_repeats(source);
-    }
     now_ns = wall_clock_ns() / 1000000 * 1000000;
-    repeat =
-        repeated_times_add(&time->repeats, row, now_ns, config->budget->max);
-    time->has_new_repeats = is_live(source);
-    if (repeat == REPEAT_NONE) {
+    if (!repeated_times_add(&time->repeats, row, now_ns, config->budget->max)) {
         return;
     }
-    /* The setting `time` states that the field is the time of the readings. */
-    if (repeat == REPEAT_REPLACES || !is_live(source) ||
-        source->options.time != NULL || is_explicit) {
-        log_repeat(source, row, REPEAT_REPLACES);
-        return;
+    if (news_is_due(&time->stale_logged_s, STALE_LOG_S)) {
+        news("%s: %.*s has sent new values with the timestamp %s for over a "
+             "minute, so such rows get their time of arrival; check its clock",
+             config->name, (int)(row->key.size < 100 ? row->key.size : 100),
+             (const char *)row->key.text,
+             UTC_TEXT(series_seconds(row->time_ns), SECOND));
     }
-    log_repeat(source, row, REPEAT_STALE);
-    time->has_new_stale_time = true;
     row->time_ns = now_ns;
     row->has_own_time = false;
 }
@@ -330,13 +271,6 @@ void source_time_update(struct source *source) {
     }
     if (!source->time.is_saved) {
         save_zone(source);
-    }
-    if (source->time.has_new_repeats &&
-        (source->is_over ||
-         (source->time.has_new_stale_time &&
-          llabs(wall_clock_s() - source->time.repeats_saved_s) >=
-              REPEATS_SAVE_S))) {
-        save_repeats(source);
     }
     if (source->is_over) {
         unused_time_end(source);

@@ -55,8 +55,8 @@ static int on_parsed(void *context, bool is_text, struct qres_cell header,
 }
 
 int source_put_row(struct source *source, struct series_row row,
-                   bool is_explicit, struct fault *fault) {
-    source_time_check_row(source, &row, is_explicit);
+                   struct fault *fault) {
+    source_time_check_row(source, &row);
     if (source->skip[STREAM_ROWS] != 0) {
         source->skip[STREAM_ROWS]--;
         return QRES_OK;
@@ -75,7 +75,7 @@ static int on_series(void *context, struct qres_cell measurement,
     return measurement.size != 0 && !parser->tags_measurement
                ? measurement_input_put(&source->measurements, measurement, row,
                                        parser->memo, fault)
-               : source_put_row(source, *row, measurement.size != 0, fault);
+               : source_put_row(source, *row, fault);
 }
 
 static void on_malformed(void *context, const char *reason) {

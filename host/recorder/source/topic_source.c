@@ -38,7 +38,6 @@ struct delivery {
     struct qres_cell key;
     int64_t now_ns;
     bool has_names; /* the payload names its own fields */
-    bool has_lines; /* as line protocol */
     bool has_rows;
     bool is_entity; /* of Home Assistant */
     bool is_repeat;
@@ -201,7 +200,7 @@ static int on_row(void *context, const struct series_row *parsed,
     struct delivery *delivery = context;
     struct series_row row = *parsed;
 
-    source_time_check_row(delivery->source, &row, delivery->has_lines);
+    source_time_check_row(delivery->source, &row);
     if (delivery->is_repeat ||
         (!row.has_own_time && delivery->message->is_retained)) {
         check_retained(&delivery->source->stream.config, &row);
@@ -313,6 +312,7 @@ static void deliver(struct delivery *delivery, const struct mqtt_match *match) {
     struct qres_cell payload = delivery->message->payload;
     struct fault fault = {0};
     bool is_object = device_message_has_objects(payload);
+    bool has_lines;
 
     if (payload.size > PAYLOAD_SIZE_MAX) {
         (void)fault_set(&fault, QRES_E_LIMIT,
@@ -336,12 +336,11 @@ static void deliver(struct delivery *delivery, const struct mqtt_match *match) {
         put_uplink(delivery);
         return;
     }
-    delivery->has_lines =
-        !is_object && is_line_protocol(delivery->reader, payload);
-    delivery->has_names = is_object || delivery->has_lines;
+    has_lines = !is_object && is_line_protocol(delivery->reader, payload);
+    delivery->has_names = is_object || has_lines;
     if (read_topic(delivery, match, &fault) != QRES_OK) {
         reject(delivery, payload, &fault);
-    } else if (delivery->has_lines) {
+    } else if (has_lines) {
         put_lines(delivery);
     } else {
         put_device_message(delivery);

@@ -74,6 +74,7 @@ static int save_readable_rows(struct examined_file *file,
                                          .range = ALL_TIME,
                                          .fields = &reader->summary.fields,
                                          .has_sequences = true,
+                                         .is_for_storage = true,
                                          .on_damage = count_unsaved,
                                          .context = &lost};
     struct series_cursor *cursor = NULL;

@@ -115,7 +115,16 @@ static int plan_columns(struct encoder *encoder) {
                      layout->row_count * layout->columns.count);
 }
 
-static void fill_times(struct layout *layout, const struct set_row *rows) {
+static int64_t encode_own_time(const struct row_set *set,
+                               const struct set_row *row) {
+    const struct series_row head = row_set_head(set, row);
+
+    return series_row_class(&head) == CLASS_READING ? CLASS_READING
+                                                    : head.has_own_time;
+}
+
+static void fill_times(struct layout *layout, const struct row_set *set) {
+    const struct set_row *rows = set->rows.items;
     int64_t *steps = forward_group_cells(&layout->rows, ROW_TIME_STEP);
     size_t key = layout->key_count - 1;
     int64_t step = 0;
@@ -131,7 +140,7 @@ static void fill_times(struct layout *layout, const struct set_row *rows) {
         }
         steps[i] = step;
         forward_group_cells(&layout->rows, ROW_OWN_TIME)[i] =
-            rows[i].has_own_time;
+            encode_own_time(set, &rows[i]);
     }
 }
 
@@ -187,7 +196,7 @@ static int write_batch(struct encoder *encoder, struct qres_buffer *out) {
     struct qres_buffer *page = &encoder->page;
 
     RETURN_IF_ERROR(plan_columns(encoder));
-    fill_times(layout, encoder->source->set.rows.items);
+    fill_times(layout, &encoder->source->set);
     for (size_t i = 0; i < layout->row_count; i++) {
         RETURN_IF_ERROR(fill_row(encoder, i));
     }
@@ -329,11 +338,14 @@ static int add_rows_of_key(struct decoder *decoder, size_t key) {
         return QRES_E_DATA;
     }
     for (size_t i = first; i < first + count && result == QRES_OK; i++) {
+        int64_t own_time = forward_group_cells(rows, ROW_OWN_TIME)[i];
+
         if (i != first) {
             head.time_ns = qres_add64_wrap(
                 head.time_ns, forward_group_cells(rows, ROW_TIME_STEP)[i]);
         }
-        head.has_own_time = forward_group_cells(rows, ROW_OWN_TIME)[i] != 0;
+        series_row_set_class(&head, own_time == CLASS_READING ? CLASS_READING
+                                                              : own_time != 0);
         result = head.time_ns == INT64_MIN
                      ? QRES_E_DATA
                      : row_set_add(&decoder->target->set, &head);

@@ -225,6 +225,7 @@ bool forward_delivery_greet(struct forward_delivery *delivery) {
         return true;
     }
     delivery->receiver_site[0] = '\0';
+    delivery->keeps_readings = false;
     if (delivery->transport->write != NULL) {
         enum forward_outcome outcome = write_lines(delivery, qres_cell_of(""));
 
@@ -245,6 +246,8 @@ bool forward_delivery_greet(struct forward_delivery *delivery) {
         }
         (void)snprintf(delivery->receiver_site, FORWARD_SITE_SIZE, "%.*s",
                        FORWARD_SITE_SIZE - 1, delivery->answer.text);
+        delivery->keeps_readings =
+            delivery->answer.position >= FORWARD_KEEPS_READINGS;
     }
     delivery->is_greeted = true;
     return true;

@@ -233,6 +233,7 @@ static bool send_queue(struct sender *sender, uint32_t number) {
             .measurement = measurement, .window = &window, .mark = mark};
 
         is_up = forward_delivery_greet(&sender->delivery);
+        window.spreads_readings = !sender->delivery.keeps_readings;
         is_ready =
             is_up &&
             ((mark->epoch != 0 && mark->epoch == queue->saved.epoch) ||

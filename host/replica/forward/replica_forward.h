@@ -147,6 +147,9 @@ struct forward_request {
 /* The values are part of the format. */
 enum forward_status { FORWARD_ACCEPTED, FORWARD_UNAVAILABLE, FORWARD_REJECTED };
 
+/* The position in the reply to a hello. Earlier releases send 0. */
+#define FORWARD_KEEPS_READINGS 1
+
 struct forward_reply {
     enum forward_status status;
     uint64_t position;

@@ -158,7 +158,8 @@ struct forward_queues {
 struct forward_window {
     uint64_t first;
     uint64_t end;
-    size_t size_max; /* bytes of rows, which one row group may exceed */
+    size_t size_max;       /* bytes of rows, which one row group may exceed */
+    bool spreads_readings; /* for a target that has one row per key and time */
     /* By position. Those with the same position are pieces of one row. */
     struct forward_rows rows;
     struct fault damage;
@@ -170,7 +171,7 @@ int forward_queues_survey(struct forward_queues *queues, struct fault *fault);
 /* Limits the open epochs. Call it once, before the recorder accepts input. */
 void forward_queues_seal(struct forward_queues *queues);
 /*
- * Reads durable rows. The caller sets the first three members of a zeroed
+ * Reads durable rows. The caller sets the first four members of a zeroed
  * window, within the last survey, and frees its rows in any case. `end` is
  * lowered until the rows fit, but stays above `first`.
  */
@@ -382,6 +383,7 @@ struct forward_delivery {
     struct forward_types types;
     bool has_set_aside; /* rows or values; the caller clears it */
     char receiver_site[FORWARD_SITE_SIZE]; /* or "" */
+    bool keeps_readings;   /* the target does, even if they have one time */
     bool is_relay;         /* this recorder has received forwarded rows */
     bool knows_relay;      /* the caller clears it after each survey */
     size_t row_count_max;  /* of a batch; 0: no failure has lowered it */

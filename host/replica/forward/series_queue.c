@@ -9,7 +9,7 @@
  * within this window, and a restart in between would skip them.
  */
 #include "replica_forward_private.h"
-#include "series_cursor.h"
+#include "series_snapshot.h"
 
 #define READ_TRIES 20 /* while compaction replaces segments */
 
@@ -73,6 +73,7 @@ static int read_rows(struct window_read *read, struct segment_reader *reader,
     struct name_table *fields = &read->window->rows.fields;
     const struct series_selection selection = {.sources = {reader, 1, NULL},
                                                .fields = fields,
+                                               .is_for_storage = true,
                                                .on_damage = note_damage,
                                                .context = read};
 
@@ -188,6 +189,91 @@ static int count_lost(struct window_read *read) {
     return QRES_OK;
 }
 
+/* ---- readings of one time ----------------------------------------------- */
+
+static int compare_to_revision(const void *sequence, const void *row) {
+    return compare_u64s(sequence, &((const struct set_row *)row)->revision);
+}
+
+/* A retry is not sent, because it could undo a correction. */
+static void spread_reading(void *context, uint64_t sequence, uint32_t index) {
+    const struct row_set *set = context;
+    struct set_row *row = bsearch(&sequence, set->rows.items, set->rows.count,
+                                  sizeof *row, compare_to_revision);
+
+    if (row != NULL && index == NAME_NONE) {
+        row->value_count = 0;
+    } else if (row != NULL) {
+        row->time_ns = ns_add(row->time_ns, index);
+    }
+}
+
+/* The window reports the damage that concerns its own rows. */
+static bool ignore_damage(void *context, struct segment_reader *reader,
+                          const struct fault *damage, uint64_t row_count) {
+    (void)context;
+    (void)reader;
+    (void)row_count;
+    return queue_is_damage(damage->result);
+}
+
+static bool have_same_segments(const struct segment_list *a,
+                               const struct segment_list *b) {
+    for (size_t i = 0; i < a->count && a->count == b->count; i++) {
+        if (a->segments[i].first_sequence != b->segments[i].first_sequence ||
+            a->segments[i].end_sequence != b->segments[i].end_sequence) {
+            return false;
+        }
+    }
+    return a->count == b->count;
+}
+
+/* Each further row of a key and time moves one nanosecond later. */
+static int spread_readings(const struct window_read *read,
+                           const struct forward_queues *queues,
+                           const char *stream, struct fault *fault) {
+    struct row_set *set = &read->window->rows.set;
+    struct series_selection selection = {.range = NO_SPAN,
+                                         .fields = &(struct name_table){0},
+                                         .on_damage = ignore_damage,
+                                         .on_repeat = spread_reading,
+                                         .context = set};
+    struct snapshot_request request = {queues->state, stream,
+                                       .log = &queues->log};
+    struct series_snapshot snapshot = {0};
+    struct series_cursor *cursor = NULL;
+
+    for (size_t i = 0; i < set->rows.count; i++) {
+        const struct series_row row = row_set_head(set, &set->rows.items[i]);
+
+        if (series_row_class(&row) == CLASS_READING) {
+            selection.range = ns_range_join(
+                selection.range, (struct ns_range){row.time_ns, row.time_ns});
+        }
+    }
+    if (ns_range_is_empty(selection.range)) {
+        return QRES_OK;
+    }
+    request.range = request.logged_range = selection.range;
+    /* A new segment may lack a retry that the window has. */
+    if (series_snapshot_open(&snapshot, &request, fault) == QRES_OK &&
+        !have_same_segments(&snapshot.list, &read->list)) {
+        (void)fault_set(fault, QRES_E_FOUND, "the series files keep changing");
+    }
+    selection.sources = snapshot.sources;
+    if (fault->result == QRES_OK) {
+        (void)series_cursor_open(&cursor, &selection, fault);
+    }
+    while (series_cursor_next(cursor) != NULL) {
+        /* Reading the rows calls spread_reading(). */
+    }
+    series_cursor_close(cursor);
+    series_snapshot_close(&snapshot);
+    return fault->result;
+}
+
+/* ---- all steps ---------------------------------------------------------- */
+
 static int read_once(const struct forward_queues *queues, uint32_t number,
                      struct forward_window *window, struct fault *fault) {
     struct window_read read = {
@@ -218,6 +304,9 @@ static int read_once(const struct forward_queues *queues, uint32_t number,
         result = fault_code(fault, count_lost(&read));
     }
     row_window_sort(&read.order);
+    if (result == QRES_OK && window->spreads_readings) {
+        result = spread_readings(&read, queues, stream, fault);
+    }
     ARRAY_FREE(&read.damaged);
     segment_list_free(&read.list);
     return result;

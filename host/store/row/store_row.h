@@ -41,7 +41,7 @@ struct series_row {
     uint64_t revision;    /* the sequence of the last row that changed it */
     struct qres_cell key; /* empty if the row has no tags */
     bool has_own_time;    /* otherwise `time_ns` is the time of arrival */
-    bool is_point;        /* as in line protocol: it merges without a key too */
+    bool is_point;        /* as in line protocol: it replaces earlier values */
     const struct series_field *fields; /* [field_count], with distinct names */
     size_t field_count;
 };
@@ -55,13 +55,34 @@ static inline bool series_row_can_merge(const struct series_row *row) {
     return row->has_own_time && (row->key.size != 0 || row->is_point);
 }
 
-/* Orders the rows of one key and time. The values are part of the format. */
-enum series_class { CLASS_ARRIVAL_TIME, CLASS_OWN_TIME, CLASS_UNTAGGED_POINT };
+/* Decides how a row merges. The values are part of the format. */
+enum series_class {
+    CLASS_ARRIVAL_TIME,
+    CLASS_OWN_TIME, /* a point with a key, or another row without one */
+    CLASS_UNTAGGED_POINT,
+    CLASS_READING /* it has a key, and never replaces a value */
+};
 
 static inline uint8_t series_row_class(const struct series_row *row) {
-    return !row->has_own_time                    ? CLASS_ARRIVAL_TIME
-           : row->is_point && row->key.size == 0 ? CLASS_UNTAGGED_POINT
-                                                 : CLASS_OWN_TIME;
+    if (!row->has_own_time) {
+        return CLASS_ARRIVAL_TIME;
+    }
+    if (row->key.size == 0) {
+        return row->is_point ? CLASS_UNTAGGED_POINT : CLASS_OWN_TIME;
+    }
+    return row->is_point ? CLASS_OWN_TIME : CLASS_READING;
+}
+
+/* The inverse, for a row whose key is set. */
+static inline void series_row_set_class(struct series_row *row, uint8_t class) {
+    row->has_own_time = class != CLASS_ARRIVAL_TIME;
+    row->is_point =
+        class == (row->key.size == 0 ? CLASS_UNTAGGED_POINT : CLASS_OWN_TIME);
+}
+
+/* Orders the rows of one key and time. Readings and tagged points mix. */
+static inline uint8_t series_class_rank(uint8_t class) {
+    return class == CLASS_READING ? CLASS_OWN_TIME : class;
 }
 
 /* Rounds down. */

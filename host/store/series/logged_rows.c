@@ -79,6 +79,7 @@ static int summarise_layouts(const struct counting_sort *sort) {
         uint32_t number = sort->layouts.items[i];
         const struct logged_layout *layout = &stream->layouts.items[number];
 
+        summary->has_readings |= layout->class == CLASS_READING;
         for (uint32_t k = 0; k < layout->field_count; k++) {
             uint32_t field = summary_add_field(
                 summary,
@@ -138,7 +139,7 @@ static void sort_span(const struct logged_rows *all, struct key_span *span) {
             const struct logged_layout *layout =
                 logged_rows_layout(all, &rows[i]);
 
-            rows[i].key = (uint32_t)(layout->has_own_time + layout->is_point);
+            rows[i].key = series_class_rank(layout->class);
         }
         qsort(rows, span->row_count, sizeof *rows, compare_logged_rows);
         for (uint32_t i = 0; i < span->row_count; i++) {

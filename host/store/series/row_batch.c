@@ -95,8 +95,7 @@ static int take_plain_value(struct qres_reader *in,
 static int take_plain_row(struct row_batch *batch, struct qres_reader *in,
                           struct plain_fields *fields) {
     uint8_t flags = qres_reader_u8(in);
-    struct series_row row = {.has_own_time = (flags & PLAIN_HAS_OWN_TIME) != 0,
-                             .field_count = fields->count};
+    struct series_row row = {.field_count = fields->count};
 
     if (flags == PLAIN_IS_NOTE && in->position == 1) {
         return numbered_block_note(&batch->block, numbered_text(in));
@@ -104,6 +103,7 @@ static int take_plain_row(struct row_batch *batch, struct qres_reader *in,
     row.time_ns = qres_add64_wrap(batch->block.previous_ns,
                                   qres_unzigzag(qres_reader_varint(in)));
     row.key = numbered_text(in);
+    series_row_set_class(&row, flags & PLAIN_HAS_OWN_TIME);
     if ((flags & PLAIN_HAS_NAMES) != 0) {
         row.field_count = qres_reader_size(in, SERIES_FIELD_COUNT_MAX);
         RETURN_IF_ERROR(ARRAY_RESIZE(fields, row.field_count));

@@ -69,6 +69,7 @@ struct segment_summary {
     uint64_t table_row_count;      /* the rest describes one segment only */
     bool is_quick;                 /* a checkpoint wrote it */
     bool has_key_table;            /* otherwise it is of version 1 */
+    bool has_readings;             /* some row has CLASS_READING: version 3 */
 };
 
 static inline struct field_summary *

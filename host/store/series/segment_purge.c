@@ -90,7 +90,8 @@ static int outline_remaining(struct segment_reader *reader,
     const struct series_selection all = {.sources = {reader, 1, NULL},
                                          .range = ALL_TIME,
                                          .fields = &before->fields,
-                                         .has_sequences = true};
+                                         .has_sequences = true,
+                                         .is_for_storage = true};
     struct field_summary *fields =
         calloc((size_t)before->fields.count + 1, sizeof *fields);
     const struct series_run *run;

@@ -227,7 +227,8 @@ int summary_format(const struct segment_summary *summary,
                    const struct key_table *keys, struct qres_buffer *note) {
     struct note_writer out = {note, QRES_OK};
 
-    print_bytes(&out, NOTE_NAME "2\nr", strlen(NOTE_NAME) + 3);
+    print_bytes(&out, NOTE_NAME, strlen(NOTE_NAME));
+    print_bytes(&out, summary->has_readings ? "3\nr" : "2\nr", 3);
     print_count(&out, summary->row_count);
     print_count(&out, summary->time_digits);
     print_count(&out, summary->oldest_day);
@@ -340,12 +341,15 @@ static void take_rows(struct note_reader *in, struct segment_summary *summary) {
 
 int summary_parse(struct segment_summary *summary, const char *note) {
     struct note_reader in = {.at = note};
+    int64_t version;
 
     if (note == NULL || strncmp(note, NOTE_NAME, strlen(NOTE_NAME)) != 0) {
         return QRES_E_DATA;
     }
     in.at += strlen(NOTE_NAME) - 1;
-    summary->has_key_table = take_number(&in, 1, 2) == 2;
+    version = take_number(&in, 1, 3);
+    summary->has_key_table = version >= 2;
+    summary->has_readings = version == 3;
     if (!take_byte(&in, '\n')) {
         return QRES_E_VERSION;
     }

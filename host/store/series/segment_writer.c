@@ -421,6 +421,8 @@ int segment_writer_put(struct segment_writer *writer,
     }
     for (size_t row = run->first; row < run->end; row++) {
         summary_add_time(&writer->summary, run->times_ns[row]);
+        writer->summary.has_readings |=
+            run->key.size != 0 && run->revisions[row] <= RUN_NEWER_CLASS;
     }
     return fault_code(
         fault, result == QRES_OK ? put_run_rows(writer, run, fault) : result);
@@ -463,7 +465,8 @@ static void copy_sources(struct segment_writer *writer,
     const struct series_selection all = {.sources = *sources,
                                          .range = ALL_TIME,
                                          .fields = &outline->fields,
-                                         .has_sequences = true};
+                                         .has_sequences = true,
+                                         .is_for_storage = true};
     struct series_cursor *cursor = NULL;
     const struct series_run *run;
 

@@ -4,6 +4,7 @@
  * Module: store/series. Spec: spec/series.md 4.
  */
 #include "series_cursor.h"
+#include "same_time.h"
 #include "store_series_private.h"
 
 #define PERIOD_SEGMENTS       4
@@ -12,7 +13,7 @@
 struct cursor_source {
     struct segment_reader *reader; /* NULL: the log */
     const struct logged_rows *logged;
-    struct u32_array logged_fields; /* their numbers in the selection */
+    struct u32_array logged_fields; /* their numbers in the cursor */
     uint64_t sequence_offset;
     struct segment_group group;
     struct u32_array pairs; /* of the selected tags */
@@ -39,6 +40,13 @@ struct series_cursor {
     struct run_builder builder;
     struct series_row last;            /* the head of its last row */
     ARRAY(struct series_value) values; /* of a logged row */
+
+    /* Whether readings merge depends on the fields that are not selected too. */
+    bool has_readings;
+    struct name_table all_fields;     /* the selected ones come first */
+    ARRAY(struct run_column) columns; /* the selected ones of a row group */
+    struct same_time same;
+    size_t next_same; /* the first of its rows that the builder lacks */
 };
 
 /* Returns 0 if the caller accepts the loss of these rows. */
@@ -170,14 +178,16 @@ static int open_segment_source(struct series_cursor *cursor,
 static int open_log_source(struct series_cursor *cursor,
                            struct cursor_source *source) {
     const struct logged_rows *logged = source->logged;
+    const struct name_table *numbers =
+        cursor->has_readings ? &cursor->all_fields : cursor->selection.fields;
     const struct name_table *fields;
 
     QRES_ASSERT(logged != NULL);
     fields = &logged->stream->fields;
     for (uint32_t i = 0; i < fields->count; i++) {
-        RETURN_IF_ERROR(ARRAY_PUSH(&source->logged_fields,
-                                   name_table_find(cursor->selection.fields,
-                                                   name_table_at(fields, i))));
+        RETURN_IF_ERROR(
+            ARRAY_PUSH(&source->logged_fields,
+                       name_table_find(numbers, name_table_at(fields, i))));
     }
     source->spans = logged->spans.items;
     source->span_count = logged->spans.count;
@@ -203,6 +213,41 @@ static int add_cursor_sources(struct series_cursor *cursor,
                : QRES_OK;
 }
 
+static int add_field_names(struct name_table *to,
+                           const struct name_table *from) {
+    for (uint32_t i = 0; i < from->count; i++) {
+        if (name_table_add(to, name_table_at(from, i)) == NAME_NONE) {
+            return QRES_E_MEMORY;
+        }
+    }
+    return QRES_OK;
+}
+
+static const struct segment_summary *
+source_summary(const struct cursor_source *source) {
+    return source->reader != NULL ? &source->reader->summary
+                                  : &source->logged->summary;
+}
+
+static int prepare_for_readings(struct series_cursor *cursor) {
+    const struct cursor_source *sources = cursor->sources.items;
+
+    for (size_t i = 0; i < cursor->sources.count; i++) {
+        cursor->has_readings |= source_summary(&sources[i])->has_readings;
+    }
+    if (!cursor->has_readings) {
+        return QRES_OK;
+    }
+    cursor->same.is_for_storage = cursor->selection.is_for_storage;
+    RETURN_IF_ERROR(
+        add_field_names(&cursor->all_fields, cursor->selection.fields));
+    for (size_t i = 0; i < cursor->sources.count; i++) {
+        RETURN_IF_ERROR(add_field_names(&cursor->all_fields,
+                                        &source_summary(&sources[i])->fields));
+    }
+    return QRES_OK;
+}
+
 static int open_cursor_sources(struct series_cursor *cursor) {
     const struct series_selection *selection = &cursor->selection;
 
@@ -213,6 +258,7 @@ static int open_cursor_sources(struct series_cursor *cursor) {
     RETURN_IF_ERROR(add_cursor_sources(
         cursor, &selection->sources,
         selection->older != NULL ? NEWER_STREAM_SEQUENCE : 0));
+    RETURN_IF_ERROR(prepare_for_readings(cursor));
     for (size_t i = 0; i < cursor->sources.count; i++) {
         struct cursor_source *source = &cursor->sources.items[i];
 
@@ -287,6 +333,7 @@ const struct series_key *series_cursor_key(struct series_cursor *cursor) {
 
 void series_cursor_seek(struct series_cursor *cursor, struct ns_range range) {
     cursor->range = range = ns_range_clip(range, cursor->key.times);
+    cursor->next_same = cursor->same.count;
     for (size_t i = 0; i < cursor->active.count; i++) {
         struct cursor_source *source = cursor->active.items[i];
 
@@ -324,17 +371,33 @@ static size_t find_later_row(const struct cursor_source *source,
     return low;
 }
 
+/* Decodes a span's row group. It has no rows to read if it is damaged. */
+static int decode_span(struct series_cursor *cursor,
+                       struct cursor_source *source,
+                       const struct key_span *span,
+                       const struct name_table *fields) {
+    struct fault damage = {0};
+
+    if (source->group.fields != fields) {
+        segment_group_free(&source->group);
+        RETURN_IF_ERROR(
+            segment_group_open(&source->group, source->reader, fields));
+    }
+    if (segment_group_read(&source->group, span, &damage) == QRES_OK) {
+        return QRES_OK;
+    }
+    source->row = source->end_row;
+    return report_unreadable(cursor, source->reader, &damage,
+                             source->group.run.end);
+}
+
 static int enter_span(struct series_cursor *cursor,
                       struct cursor_source *source) {
     const struct key_span *span = &source->spans[source->next_span++];
 
     if (source->reader != NULL && source->group.index != span->group) {
-        struct fault damage = {0};
-
-        if (segment_group_read(&source->group, span, &damage) != QRES_OK) {
-            return report_unreadable(cursor, source->reader, &damage,
-                                     source->group.run.end);
-        }
+        RETURN_IF_ERROR(
+            decode_span(cursor, source, span, cursor->selection.fields));
     }
     if (!source->group.is_damaged) {
         source->row = span->first_row;
@@ -350,6 +413,7 @@ static inline int read_source_head(struct series_cursor *cursor,
                                    struct series_row *head) {
     if (source->reader != NULL) {
         RETURN_IF_ERROR(segment_group_sequences(&source->group, cursor->fault));
+        source->group.run.key = cursor->key.text;
         *head = run_head(&source->group.run, source->row);
     } else {
         const struct logged_row *row = &source->logged->rows.items[source->row];
@@ -358,12 +422,11 @@ static inline int read_source_head(struct series_cursor *cursor,
 
         head->time_ns = row->time_ns;
         head->sequence = head->revision = row->sequence;
-        head->has_own_time = layout->has_own_time;
-        head->is_point = layout->is_point;
+        head->key = cursor->key.text;
+        series_row_set_class(head, layout->class);
     }
     head->sequence += source->sequence_offset;
     head->revision += source->sequence_offset;
-    head->key = cursor->key.text;
     return QRES_OK;
 }
 
@@ -372,15 +435,16 @@ static bool wins_tie(struct series_cursor *cursor, struct cursor_source *source,
                      struct cursor_source *other) {
     struct series_row a;
     struct series_row b;
+    int order;
 
     if (source->row == source->end_row || other->row == other->end_row ||
         read_source_head(cursor, source, &a) != QRES_OK ||
         read_source_head(cursor, other, &b) != QRES_OK) {
         return source->row == source->end_row;
     }
-    return series_row_class(&a) != series_row_class(&b)
-               ? series_row_class(&a) < series_row_class(&b)
-               : a.sequence < b.sequence;
+    order = series_class_rank(series_row_class(&a)) -
+            series_class_rank(series_row_class(&b));
+    return order != 0 ? order < 0 : a.sequence < b.sequence;
 }
 
 /*
@@ -417,18 +481,23 @@ static struct cursor_source *find_next_source(struct series_cursor *cursor,
 
 /* ---- merging row by row ------------------------------------------------- */
 
-/* A row on its way into the builder. */
+/* A row on its way into the builder, or else into `same`. */
 struct merged_row {
     struct run_builder *builder;
-    bool is_update; /* of the builder's last row */
+    struct same_time *same;
+    uint32_t field_count; /* further fields are ignored */
+    bool is_update;       /* of the builder's last row */
     bool is_returned;
     bool is_change;
 };
 
 static inline int merge_value(struct merged_row *row, uint32_t field,
                               const struct series_value *value) {
-    if (field == NAME_NONE || value->type == SERIES_NULL) {
+    if (field >= row->field_count || value->type == SERIES_NULL) {
         return QRES_OK;
+    }
+    if (row->same != NULL) {
+        return same_time_add_value(row->same, field, value);
     }
     if (row->is_update) {
         row->is_change |= !run_builder_unset(row->builder, field, value);
@@ -476,15 +545,23 @@ static int merge_stored_values(const struct segment_group *group, size_t row,
     return QRES_OK;
 }
 
+static int merge_source_values(struct series_cursor *cursor,
+                               const struct cursor_source *source,
+                               struct merged_row *merged) {
+    return source->reader != NULL
+               ? merge_stored_values(&source->group, source->row, merged)
+               : merge_logged_values(cursor, source, merged);
+}
+
 /* Moves a row to the builder. Returns QRES_E_SPACE if that is full. */
 static int merge_source_row(struct series_cursor *cursor,
-                            struct cursor_source *source) {
+                            struct cursor_source *source,
+                            struct series_row head) {
     struct series_row *last = &cursor->last;
-    struct series_row head = {0};
     struct merged_row merged = {.builder = &cursor->builder,
+                                .field_count = cursor->selection.fields->count,
                                 .is_returned = is_returned(cursor, source)};
 
-    RETURN_IF_ERROR(read_source_head(cursor, source, &head));
     merged.is_update = cursor->builder.count != 0 &&
                        head.time_ns == last->time_ns &&
                        (head.sequence == last->sequence ||
@@ -501,10 +578,7 @@ static int merge_source_row(struct series_cursor *cursor,
     } else if (!merged.is_update) {
         last->has_own_time = false; /* a point would merge with this row */
     }
-    RETURN_IF_ERROR(
-        source->reader != NULL
-            ? merge_stored_values(&source->group, source->row, &merged)
-            : merge_logged_values(cursor, source, &merged));
+    RETURN_IF_ERROR(merge_source_values(cursor, source, &merged));
     if (merged.is_update && merged.is_change &&
         head.revision > last->revision) {
         last->revision = head.revision;
@@ -514,9 +588,151 @@ static int merge_source_row(struct series_cursor *cursor,
     return QRES_OK;
 }
 
+/* If the next row is not deleted, it lowers `end_ns` to the next that is. */
+static bool skip_deleted_rows(struct cursor_source *source, int64_t *end_ns) {
+    struct ns_range same;
+
+    if (time_ranges_find(&source->deleted, source_time(source, source->row),
+                         &same)) {
+        source->row++; /* progress even if a damaged group is not sorted */
+        source->row = find_later_row(source, same.last);
+        return true;
+    }
+    if (same.last < *end_ns) {
+        *end_ns = same.last + 1;
+    }
+    return false;
+}
+
+/* ---- several rows at one time, where some may be readings --------------- */
+
+/* Whether another row, rather than a piece of this one, may have its time. */
+static bool may_repeat_time(const struct cursor_source *source, int64_t time_ns,
+                            int64_t others_ns) {
+    const int64_t *sequences = source->group.run.sequences;
+
+    for (size_t row = source->row + 1;
+         row < source->end_row && source_time(source, row) == time_ns; row++) {
+        if (source->reader == NULL || sequences[row] != sequences[row - 1]) {
+            return true;
+        }
+    }
+    return others_ns == time_ns ||
+           (source->next_span != source->end_span &&
+            source->spans[source->next_span].times.first == time_ns);
+}
+
+/* The source of the next row if that has this time. It has all its fields. */
+static int find_same_time(struct series_cursor *cursor, int64_t time_ns,
+                          struct cursor_source **found) {
+    const struct name_table *all = &cursor->all_fields;
+    struct cursor_source *source;
+    int64_t others_ns;
+
+    *found = NULL;
+    while (*found == NULL &&
+           (source = find_next_source(cursor, &others_ns)) != NULL) {
+        if (source->row == source->end_row) {
+            RETURN_IF_ERROR(enter_span(cursor, source));
+        } else if (source_time(source, source->row) != time_ns) {
+            break;
+        } else if (skip_deleted_rows(source, &others_ns)) {
+            continue;
+        } else if (source->reader != NULL && source->group.fields != all &&
+                   all->count != cursor->selection.fields->count) {
+            RETURN_IF_ERROR(decode_span(
+                cursor, source, &source->spans[source->next_span - 1], all));
+        } else {
+            *found = source;
+        }
+    }
+    return QRES_OK;
+}
+
+/* Moves all rows of a time to `same`. */
+static int read_same_time(struct series_cursor *cursor, int64_t time_ns) {
+    const struct series_selection *selection = &cursor->selection;
+    struct merged_row merged = {.same = &cursor->same,
+                                .field_count = cursor->all_fields.count};
+    struct cursor_source *source;
+    struct series_row next = {0};
+
+    same_time_clear(&cursor->same);
+    cursor->next_same = 0;
+    RETURN_IF_ERROR(find_same_time(cursor, time_ns, &source));
+    while (source != NULL) {
+        bool returns = is_returned(cursor, source);
+        struct series_row head = {0};
+        uint32_t place;
+
+        RETURN_IF_ERROR(read_source_head(cursor, source, &head));
+        RETURN_IF_ERROR(merge_source_values(cursor, source, &merged));
+        source->row++;
+        RETURN_IF_ERROR(find_same_time(cursor, time_ns, &source));
+        if (source != NULL) {
+            RETURN_IF_ERROR(read_source_head(cursor, source, &next));
+            if (next.sequence == head.sequence) {
+                continue; /* with its next piece */
+            }
+        }
+        RETURN_IF_ERROR(
+            same_time_add_row(&cursor->same, &head, returns, &place));
+        if (place != 0 && selection->on_repeat != NULL) {
+            selection->on_repeat(selection->context, head.sequence, place);
+        }
+    }
+    return QRES_OK;
+}
+
+/* Moves those to the builder. Returns QRES_E_SPACE if that is full. */
+static int build_same_time(struct series_cursor *cursor) {
+    for (; cursor->next_same < cursor->same.count; cursor->next_same++) {
+        const struct same_time_row *row =
+            &cursor->same.rows.items[cursor->next_same];
+
+        if (row->is_removed) {
+            continue;
+        }
+        if (run_builder_is_full(&cursor->builder)) {
+            return QRES_E_SPACE;
+        }
+        run_builder_add(&cursor->builder, &row->head);
+        cursor->last = row->head;
+        for (size_t i = 0; i < row->values.count; i++) {
+            const struct same_time_value *stored = &row->values.items[i];
+            const struct series_value value =
+                same_time_value(&cursor->same, stored);
+
+            if (stored->is_returned &&
+                stored->field < cursor->selection.fields->count) {
+                RETURN_IF_ERROR(
+                    run_builder_set(&cursor->builder, stored->field, &value));
+            }
+        }
+    }
+    return QRES_OK;
+}
+
+/* Merges the next row of a source, or all rows that have its time. */
+static int merge_next(struct series_cursor *cursor,
+                      struct cursor_source *source, int64_t others_ns) {
+    struct series_row head = {0};
+
+    RETURN_IF_ERROR(read_source_head(cursor, source, &head));
+    if (!cursor->has_readings || !head.has_own_time || head.key.size == 0 ||
+        !may_repeat_time(source, head.time_ns, others_ns)) {
+        return merge_source_row(cursor, source, head);
+    }
+    RETURN_IF_ERROR(read_same_time(cursor, head.time_ns));
+    return build_same_time(cursor);
+}
+
 /* ---- runs --------------------------------------------------------------- */
 
-/* Release 0.5 stored a point beside the untagged row that it corrects. */
+/*
+ * Readings are stored unmerged, and release 0.5 stored a point beside the
+ * untagged row that it corrects.
+ */
 static size_t find_repeated_time(const struct cursor_source *source,
                                  size_t end) {
     const int64_t *times_ns = source->group.run.times_ns;
@@ -547,31 +763,40 @@ static size_t find_direct_end(const struct series_cursor *cursor,
         others_ns = source->spans[source->next_span].times.first;
     }
     end = find_later_row(source, others_ns - 1);
-    return cursor->key.text.size == 0 ? find_repeated_time(source, end) : end;
+    return cursor->key.text.size == 0 || source->reader->summary.has_readings
+               ? find_repeated_time(source, end)
+               : end;
 }
 
-/* If the next row is not deleted, it lowers `end_ns` to the next that is. */
-static bool skip_deleted_rows(struct cursor_source *source, int64_t *end_ns) {
-    struct ns_range same;
+/* A row group may have been decoded with more than the selected fields. */
+static int take_direct_run(struct series_cursor *cursor,
+                           struct cursor_source *source, size_t end) {
+    struct series_run *run = &cursor->run;
 
-    if (time_ranges_find(&source->deleted, source_time(source, source->row),
-                         &same)) {
-        source->row++; /* progress even if a damaged group is not sorted */
-        source->row = find_later_row(source, same.last);
-        return true;
+    *run = source->group.run;
+    run->key = cursor->key.text;
+    run->first = source->row;
+    run->end = source->row = end;
+    if (source->group.fields != cursor->selection.fields) {
+        cursor->columns.count = 0;
+        for (size_t i = 0; i < run->column_count; i++) {
+            if (run->columns[i].field < cursor->selection.fields->count) {
+                RETURN_IF_ERROR(ARRAY_PUSH(&cursor->columns, run->columns[i]));
+            }
+        }
+        run->columns = cursor->columns.items;
+        run->column_count = cursor->columns.count;
     }
-    if (same.last < *end_ns) {
-        *end_ns = same.last + 1;
-    }
-    return false;
+    return QRES_OK;
 }
 
 static int read_next_run(struct series_cursor *cursor) {
     struct cursor_source *source;
     int64_t others_ns;
-    int result = QRES_OK;
+    int result;
 
     run_builder_clear(&cursor->builder);
+    result = build_same_time(cursor);
     while (result == QRES_OK &&
            (source = find_next_source(cursor, &others_ns)) != NULL) {
         size_t end;
@@ -586,7 +811,7 @@ static int read_next_run(struct series_cursor *cursor) {
         }
         end = find_direct_end(cursor, source, others_ns);
         if (end == source->row) {
-            result = merge_source_row(cursor, source);
+            result = merge_next(cursor, source, others_ns);
         } else if (!is_returned(cursor, source)) {
             source->row = end;
         } else if (cursor->builder.count != 0) {
@@ -595,11 +820,8 @@ static int read_next_run(struct series_cursor *cursor) {
             if (cursor->selection.has_sequences) {
                 result = segment_group_sequences(&source->group, cursor->fault);
             }
-            cursor->run = source->group.run;
-            cursor->run.key = cursor->key.text;
-            cursor->run.first = source->row;
-            cursor->run.end = source->row = end;
-            return result;
+            return result == QRES_OK ? take_direct_run(cursor, source, end)
+                                     : result;
         }
     }
     cursor->run = run_builder_view(&cursor->builder, cursor->key.text);
@@ -635,6 +857,9 @@ void series_cursor_close(struct series_cursor *cursor) {
     ARRAY_FREE(&cursor->sources);
     ARRAY_FREE(&cursor->active);
     ARRAY_FREE(&cursor->values);
+    ARRAY_FREE(&cursor->columns);
+    name_table_free(&cursor->all_fields);
+    same_time_free(&cursor->same);
     run_builder_free(&cursor->builder);
     free(cursor);
 }

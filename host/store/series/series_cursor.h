@@ -41,11 +41,21 @@ struct series_selection {
     size_t tag_count;
     /* Without sequences, a run may have additional rows that lack values. */
     bool has_sequences;
+    /*
+     * Readings lose only their retries, and merge no further. How they merge
+     * depends on earlier rows, which the sources may lack.
+     */
+    bool is_for_storage;
     /* Only the values of the first segment that no other one replaces. */
     bool is_first_only;
     /* So many rows are unreadable. Returns whether to go on; NULL: no. */
     bool (*on_damage)(void *context, struct segment_reader *reader,
                       const struct fault *damage, uint64_t row_count);
+    /*
+     * A row merges into the one with this index among those of its key and
+     * time, or NAME_NONE: it is a retry. Not called for index 0. May be NULL.
+     */
+    void (*on_repeat)(void *context, uint64_t sequence, uint32_t index);
     void *context;
     /* Another stream, whose rows merge as if they arrived first; or NULL. */
     const struct series_sources *older;

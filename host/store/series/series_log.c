@@ -64,7 +64,7 @@ static int add_layout(struct logged_stream *stream, struct qres_cell text) {
     size_t count = 1;
     int result;
 
-    if (text.size == 0 || text.text[0] > CLASS_UNTAGGED_POINT) {
+    if (text.size == 0 || text.text[0] > CLASS_READING) {
         return QRES_E_DATA;
     }
     for (size_t at = 2; at < text.size; at += 2u + text.text[at]) {
@@ -72,8 +72,7 @@ static int add_layout(struct logged_stream *stream, struct qres_cell text) {
     }
     RETURN_IF_ERROR(ARRAY_RESERVE(&stream->layouts, 1));
     layout.fields = fields = calloc(count, sizeof *fields);
-    layout.has_own_time = text.text[0] != CLASS_ARRIVAL_TIME;
-    layout.is_point = text.text[0] == CLASS_UNTAGGED_POINT;
+    layout.class = text.text[0];
     result = fields == NULL
                  ? QRES_E_MEMORY
                  : parse_layout(stream, text, fields, &layout.field_count);
@@ -422,10 +421,9 @@ static int expand_logged_row(void *context, const struct logged_row *logged) {
                              .sequence = logged->sequence,
                              .revision = logged->sequence,
                              .key = name_table_at(&stream->keys, logged->key),
-                             .has_own_time = layout->has_own_time,
-                             .is_point = layout->is_point,
                              .field_count = layout->field_count};
 
+    series_row_set_class(&row, layout->class);
     RETURN_IF_ERROR(ARRAY_RESIZE(&own->values, row.field_count));
     RETURN_IF_ERROR(ARRAY_RESIZE(&own->fields, row.field_count));
     RETURN_IF_ERROR(logged_row_values(stream, logged, own->values.items));

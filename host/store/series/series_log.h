@@ -26,8 +26,7 @@ struct logged_field;
 struct logged_layout {
     struct logged_field *fields; /* [field_count] */
     uint32_t field_count;
-    bool has_own_time;
-    bool is_point;
+    uint8_t class; /* enum series_class */
 };
 
 /* A row whose values are still encoded. It may be copied. */

@@ -30,9 +30,9 @@ bool run_builder_is_full(const struct run_builder *builder) {
            builder->text_size > RUN_TEXT_MAX;
 }
 
-static int64_t encode_revision(uint64_t distance, bool is_untagged_point) {
-    return (int64_t)(is_untagged_point ? (uint64_t)RUN_UNTAGGED_POINT - distance
-                                       : distance);
+static int64_t encode_revision(uint64_t distance, bool counts_down) {
+    return (int64_t)(counts_down ? (uint64_t)RUN_NEWER_CLASS - distance
+                                 : distance);
 }
 
 void run_builder_add(struct run_builder *builder,
@@ -46,7 +46,7 @@ void run_builder_add(struct run_builder *builder,
     heads[2 * builder->capacity] =
         head->has_own_time
             ? encode_revision(head->revision - head->sequence,
-                              series_row_class(head) == CLASS_UNTAGGED_POINT)
+                              series_row_class(head) != CLASS_OWN_TIME)
             : RUN_ARRIVAL_TIME;
 }
 
@@ -55,7 +55,7 @@ void run_builder_revise(struct run_builder *builder, uint64_t revision) {
 
     heads[2 * builder->capacity] =
         encode_revision(revision - (uint64_t)heads[builder->capacity],
-                        heads[2 * builder->capacity] <= RUN_UNTAGGED_POINT);
+                        heads[2 * builder->capacity] <= RUN_NEWER_CLASS);
 }
 
 static uint32_t *find_run_slot(const struct run_builder *builder,

@@ -13,8 +13,8 @@
 #include "store_row.h"
 #include "table_batch.h"
 
-/* The revisions of an untagged point count down from here. */
-#define RUN_UNTAGGED_POINT (-2)
+/* The revisions of untagged points and of readings count down from here. */
+#define RUN_NEWER_CLASS (-2)
 
 /* NaN is null. */
 struct series_value value_of_real(double real);
@@ -67,16 +67,16 @@ static inline struct series_row run_head(const struct series_run *run,
                                          size_t row) {
     uint64_t sequence = (uint64_t)run->sequences[row];
     int64_t revision = run->revisions[row];
-    bool is_point = revision <= RUN_UNTAGGED_POINT;
+    bool counts_down = revision <= RUN_NEWER_CLASS;
 
-    revision = is_point ? RUN_UNTAGGED_POINT - revision : revision;
+    revision = counts_down ? RUN_NEWER_CLASS - revision : revision;
     return (struct series_row){
         .time_ns = run->times_ns[row],
         .sequence = sequence,
         .revision = sequence + (revision > 0 ? (uint64_t)revision : 0),
         .key = run->key,
         .has_own_time = revision >= 0,
-        .is_point = is_point};
+        .is_point = revision >= 0 && counts_down == (run->key.size == 0)};
 }
 
 /* ---- building a run from rows ------------------------------------------- */
