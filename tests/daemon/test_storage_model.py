@@ -48,7 +48,7 @@ from influx_recorder import Influx
 DATABASES = ("a", "b")
 POLICIES = ("autogen", "r")
 OWNED = ("m", "n")
-SHARED = ("s", "t")  # series without a database, and a table
+SHARED = ("s", "t", "e")  # series without a database, a table, and readings
 TAGS = ("", "x", "y")
 START = 1706742000  # 2024-01-31T23:00:00Z
 FUTURE = NOON + 900 * DAY_S
@@ -62,7 +62,10 @@ AGGREGATES = (
 
 
 class Model:
-    """Maps (database, policy, measurement) to {(tag, time): {field: value}}."""
+    """Maps (database, policy, measurement) to {(tag, time): {field: value}}.
+
+    The key of each further reading at one time also has its value.
+    """
 
     def __init__(self):
         self.streams = defaultdict(dict)
@@ -75,11 +78,20 @@ class Model:
     def write(self, place, points):
         for key, fields in points:
             self.stream(*place).setdefault(key, {}).update(fields)
+        rows = self.stream(*place)
+        corrected = {key for key, fields in points if "v" in fields}
+        for key in [key for key in rows if key[2:] and key[:2] in corrected]:
+            del rows[key]
+
+    def add_reading(self, key, value):
+        rows = self.stream("", "", "e")
+        is_further = "v" in rows.get(key, ())
+        rows.setdefault((*key, value) if is_further else key, {})["v"] = value
 
     def delete(self, database, policies, names, selects=lambda *_: True):
         for policy, name in product(policies, names):
             rows = self.stream(database, policy, name)
-            for key in [key for key in rows if selects(*key)]:
+            for key in [key for key in rows if selects(*key[:2])]:
                 del rows[key]
 
     def answers(self, database):
@@ -88,14 +100,15 @@ class Model:
         for policy in POLICIES:
             raw, days, last = [], defaultdict(list), {}
             for name in OWNED + SHARED:
-                for (tag, at), row in sorted(
+                for (tag, at, *_), row in sorted(
                     self.stream(database, policy, name).items()
                 ):
                     raw.append((name, tag, at, row.get("v"), row.get("w")))
                     series.add((name, tag))
                     if "v" in row:
                         days[name, tag, at - at % DAY_S].append(row["v"])
-                        last[name, tag] = (name, tag, at, row["v"])
+                        newest = (name, tag, at, row["v"])  # ties: the highest value
+                        last[name, tag] = max(last.get((name, tag), newest), newest)
             answers[f"SELECT v, w FROM {policy}././ GROUP BY id"] = raw
             answers[f"SELECT last(v) FROM {policy}././ GROUP BY id"] = list(
                 last.values()
@@ -129,6 +142,10 @@ class Model:
                         f"surplus {list(set(found) - set(rows))[:4]}"
                     )
         return ""
+
+
+def list_values(rows):
+    return {(*key[:2], *item) for key, row in rows.items() for item in row.items()}
 
 
 def flatten(result):
@@ -395,6 +412,28 @@ class World:
         for count in (self.random.choice((3, 150)), 2):
             self.post(self.draw_time() for _ in range(count))
 
+    def record_readings(self):
+        """Each time has several. Some arrive again, and points correct a few."""
+        draw = self.random
+        hour = draw.choice(HOURS)
+        keys = list(product(TAGS[1:], range(hour, hour + 3600, 60)))
+        lines = []
+        for tag, at in draw.choices(keys, k=300):
+            value = draw.getrandbits(40)
+            self.model.add_reading((tag, at), value)
+            lines.append(f"{stamp(at)},{tag},{value}\n")
+        self.server.stop()
+        for part in lines, draw.sample(lines, 200):
+            process = self.node.start(
+                *("--stdin", "e", "--key", "e=id", "--watch-days", "0"),
+                preload=self.preload,
+                **self.machine,
+            )
+            assert self.node.end(process, "time,id,v\n" + "".join(part)) == 0
+        self.start()
+        points = [(key, {draw.choice("vw"): 1}) for key in draw.sample(keys, 20)]
+        self.write(("a", "autogen", "e"), points)()
+
     def checkpoint(self):
         self.run("qresd", "--checkpoint-logs", self.node.state)
 
@@ -548,15 +587,14 @@ class World:
         removed = set()
         for (database, policy, name), rows in self.model.streams.items():
             text = f"SELECT v, w FROM {policy or 'autogen'}.{name} GROUP BY id"
-            found = {
-                (tag, at): {
+            found = {}
+            for _, tag, at, *row in flatten(*self.ask(database or "a", text)):
+                found[(tag, at, row[0]) if (tag, at) in found else (tag, at)] = {
                     f: x for f, x in zip("vw", row, strict=True) if x is not None
                 }
-                for _, tag, at, *row in flatten(*self.ask(database or "a", text))
-            }
-            for key, row in found.items():
-                assert row.items() <= rows.get(key, {}).items(), (name, key, row)
-            removed |= {key[1] for key in rows if found.get(key) != rows[key]}
+            before, after = list_values(rows), list_values(found)
+            assert after <= before, (name, after - before)
+            removed |= {at for _, at, *_ in before - after}
             rows.clear()
             rows.update(found)
         return removed
@@ -567,7 +605,7 @@ class World:
         self.post(at + len(self.history) for at in IMPORTED[::12])  # over 32 days
         excess = self.random.randrange(300, 700)
         last_day = max(self.apply_size_limit(lambda size: size - excess)) // DAY_S
-        first = min(at for rows in self.model.streams.values() for _, at in rows)
+        first = min(at for rows in self.model.streams.values() for _, at, *_ in rows)
         assert last_day <= first // DAY_S <= IMPORTED[200] // DAY_S, (last_day, first)
 
     def shrink_the_archive(self):
@@ -580,6 +618,7 @@ class World:
         steps = [self.change] * 6 + [self.back_up, self.kill_during_change] * 2
         steps += [
             self.post_table,
+            self.record_readings,
             self.checkpoint,
             self.compact,
             self.change_during_compaction,
