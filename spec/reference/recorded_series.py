@@ -16,7 +16,7 @@ crc32c: Any = qres_reference.crc32c
 read_chunk: Any = qres_reference.read_chunk
 
 FLOAT, INTEGER, UNSIGNED, BOOLEAN, STRING = range(1, 6)
-OWN_TIME, UNTAGGED_POINT = 1, 2
+OWN_TIME, UNTAGGED_POINT, READING = 1, 2, 3
 SEGMENT_NAME = re.compile(r"(\d{6})\d\d-(\d{6})\d\d_(\d+)-(\d+)_\d{8}\.qres")
 NOTE_START = b"fields\n\n"
 RING_OFFSET, FRAME_SIZE = 8192, 38
@@ -133,7 +133,7 @@ def read_note(content: bytes) -> list[list[bytes]]:
         payload = read_chunk(data)[1]
         if payload.startswith(NOTE_START):
             note = payload[len(NOTE_START) : payload.index(0)]
-    require(bool(re.match(b"qres series [12]\n", note)), "VERSION", "summary")
+    require(bool(re.match(b"qres series [123]\n", note)), "VERSION", "summary")
     return [line.split(b" ") for line in note.splitlines()[1:]]
 
 
@@ -158,7 +158,8 @@ def read_segment(content: bytes) -> Iterator[Row]:
     has_sparse = any(column == 0 for _, _, column in places)
     for cells in zip(*read_typed(content)[1]):
         key = keys[cells[1]] if keys else cells[1]
-        row_class = UNTAGGED_POINT if cells[3] < -1 else int(cells[3] >= 0)
+        newer_class = READING if key else UNTAGGED_POINT
+        row_class = newer_class if cells[3] < -1 else int(cells[3] >= 0)
         row = Row(cells[0], row_class, key, cells[2])
         found = [place for place in places if place[2]]
         if has_sparse and cells[4] is not None:
@@ -175,6 +176,61 @@ def read_segment(content: bytes) -> Iterator[Row]:
 def is_stored(row: Row, segments: dict[tuple[int, ...], Path]) -> bool:
     month = int(f"{datetime.fromtimestamp(row.time_ns // 10**9, UTC):%Y%m}")
     return any(a <= month <= b and row.sequence < end for a, b, _, end in segments)
+
+
+def accepts(row: Row, reading: Row) -> bool:
+    return bool(row.fields) == bool(reading.fields) and all(
+        repr(row.fields.get(name, value)) == repr(value)  # -0.0 differs from 0.0
+        for name, value in reading.fields.items()
+    )
+
+
+def merge_tagged(arrived: list[Row]) -> list[Row]:
+    """4.1: the readings and points of one key and time, by sequence."""
+    rows: list[Row] = []
+    removed: set[int] = set()
+    readings: set[str] = set()
+    for row in arrived:
+        targets = rows[:1]
+        if row.row_class == READING:
+            if (values := repr(sorted(row.fields.items()))) in readings:
+                continue
+            readings.add(values)
+            ends = rows[:1] + rows[-1:]
+            targets = [r for r in ends if r.sequence not in removed and accepts(r, row)]
+        else:
+            for other in rows[1:]:
+                for name in row.fields:
+                    other.fields.pop(name, None)
+                if not other.fields:
+                    removed.add(other.sequence)
+        if targets:
+            targets[0].fields.update(row.fields)
+        else:
+            rows.append(row)
+    return [row for row in rows if row.sequence not in removed]
+
+
+def merge(rows: list[Row]) -> list[Row]:
+    whole: dict[int, Row] = {}  # with their pieces
+    for row in rows:
+        whole.setdefault(row.sequence, row).fields.update(row.fields)
+    merged: list[Row] = []
+    tagged: dict[tuple[bytes, int], list[Row]] = {}
+    untagged: dict[int, Row] = {}  # the last such row at each time
+    for row in sorted(
+        whole.values(), key=lambda row: (row.row_class == UNTAGGED_POINT, row.sequence)
+    ):
+        if row.key and row.row_class:
+            tagged.setdefault((row.key, row.time_ns), []).append(row)
+        elif row.row_class == UNTAGGED_POINT and row.time_ns in untagged:
+            untagged[row.time_ns].fields.update(row.fields)
+        else:
+            merged.append(row)
+            if row.row_class:
+                untagged[row.time_ns] = row
+    merged += [row for same in tagged.values() for row in merge_tagged(same)]
+    return sorted(merged, key=lambda row: (row.time_ns, row.sequence))
 
 
 def read_stream(state: Path, stream: str) -> list[Row]:
@@ -200,15 +256,4 @@ def read_stream(state: Path, stream: str) -> list[Row]:
                     else read_numbered(payload, position, scopes)
                 )
                 rows += [r for r in logged if not is_stored(r, segments)]
-    merged: dict[object, Row] = {}
-    untagged: dict[object, object] = {}  # the last such row at each time
-    for row in sorted(rows, key=lambda row: (row.row_class, row.sequence)):
-        place: object = (row.key, row.time_ns)
-        if row.row_class == (OWN_TIME if row.key else UNTAGGED_POINT):
-            place = untagged.get(place, place)
-        else:
-            if row.row_class == OWN_TIME:
-                untagged[place] = row.sequence
-            place = row.sequence
-        merged.setdefault(place, row).fields.update(row.fields)
-    return sorted(merged.values(), key=lambda row: (row.time_ns, row.sequence))
+    return merge(rows)

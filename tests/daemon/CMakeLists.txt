@@ -125,6 +125,7 @@ sized_recorder_test(storage_model storage-model test_storage_model.py 10 200)
 recorder_test(influxql GROUP heavy)
 recorder_test(influxql_databases GROUP main)
 recorder_test(rollups GROUP extended)
+recorder_test(equal_times GROUP extended)
 recorder_test(delete GROUP peers)
 recorder_tests(extended full_disk repeated_rows restore_rows)
 long_recorder_test(delete durability test_delete.py 1 faults_in_series

@@ -11,7 +11,7 @@ import socket
 import sys
 import time
 
-from harness import KILLS, free_ports, main
+from harness import KILLS, clock, free_ports, main
 from query_output import json_lines, objects, qres, stored_rows
 
 HOUR = ("--from", "2025-06-01T10:00:00Z", "--to", "2025-06-01T11:00:00Z")
@@ -86,23 +86,6 @@ def arrival_time_replaces_every_timestamp(node):
         assert values(node, name, *HOUR) == [], name
 
 
-def repeated_timestamp_is_reported(node):
-    """A pipe may carry a correction, but a datagram is a new reading."""
-    lines = [f'{{"time":{HOUR_S},"id":"a","v":{i}}}\n' for i in range(3)]
-    record(node, "".join(lines), "--key", "x=id")
-    assert node.said.count("set arrival-time") == 1, node.said
-    assert values(node) == [{"id": "a", "v": 2}]
-    (port,) = free_ports(1)
-    process = node.start("--udp", f"u={port}", "--key", "u=id")
-    node.wait_for(node.status)
-    with socket.socket(type=socket.SOCK_DGRAM) as sender:
-        for line in lines:
-            sender.sendto(line.encode(), ("127.0.0.1", port))
-    node.hear(process, "get their time of arrival")
-    node.wait_for(lambda: node.has_safe("u", 3))
-    assert [row["v"] for row in values(node, "u")] == [0, 1, 2]
-
-
 def send_datagrams(port, rows):
     with socket.socket(type=socket.SOCK_DGRAM) as sender:
         for time_s, name, value in rows:
@@ -110,29 +93,31 @@ def send_datagrams(port, rows):
             sender.sendto(text.encode(), ("127.0.0.1", port))
 
 
-def retry_of_one_tick_adds_no_row(node):
+def readings_of_one_tick_stay_and_retries_do_not(node):
     (port,) = free_ports(1)
     node.start("--udp", f"u={port}", "--key", "u=id")
     node.wait_for(node.status)
-    rows = [(HOUR_S, "a", 0), (HOUR_S + 1, "a", 1), (HOUR_S + 1, "a", 2)]
-    send_datagrams(port, rows)
-    node.wait_for(lambda: node.has_safe("u", 3))
-    time.sleep(2.5)  # longer than a tick
-    send_datagrams(port, rows[1:])
-    node.wait_for(lambda: node.has_safe("u", 5))
-    assert [row["v"] for row in values(node, "u")] == [0, 2]
+    rows = [(HOUR_S, "a", 0), (HOUR_S, "a", 1), (HOUR_S + 1, "a", 2)]
+    send_datagrams(port, rows * 2)
+    node.wait_for(lambda: node.has_safe("u", 6))
+    assert [row["v"] for row in values(node, "u", *HOUR)] == [0, 1, 2]
+    assert len(values(node, "u")) == 3
 
 
-def retired_devices_do_not_end_the_check_for_stale_times(node):
+def stopped_clock_yields_the_time_of_arrival(node):
+    """A late retry of the other device proves nothing about its clock."""
     (port,) = free_ports(1)
-    for name in "abcdefg":
-        process = node.start("--udp", f"u={port}", "--key", "u=id", "--max-series", "2")
-        node.wait_for(node.status)
-        send_datagrams(port, [(HOUR_S, name, 1), (HOUR_S, name, 2)])
-        node.hear(process, "get their time of arrival")
-        node.wait_for(lambda: node.has_safe("u", 2))
-        node.shut_down(process)
-    assert len(values(node, "u")) == 14
+    process = node.start("--udp", f"u={port}", "--key", "u=id", "--watch-days", "0",
+                         QRES_CLOCK=clock(HOUR_S + 86400, 100))
+    node.wait_for(node.status)
+    send_datagrams(port, [(HOUR_S, "a", 1), (HOUR_S, "b", 5)])
+    node.wait_for(lambda: node.has_safe("u", 2))
+    time.sleep(0.7)  # over a minute on its clock
+    send_datagrams(port, [(HOUR_S, "b", 5), (HOUR_S, "a", 2), (HOUR_S, "a", 1)])
+    node.hear(process, "id=a has sent new values")
+    node.wait_for(lambda: node.has_safe("u", 5))
+    assert [row["v"] for row in values(node, "u", *HOUR)] == [1, 5]
+    assert [row["v"] for row in values(node, "u")] == [1, 5, 2, 1]
 
 
 def each_timestamp_has_its_own_format(node):
@@ -470,9 +455,8 @@ CASES = (
     timestamp_is_found_by_name,
     time_setting_selects_the_timestamp,
     arrival_time_replaces_every_timestamp,
-    repeated_timestamp_is_reported,
-    retry_of_one_tick_adds_no_row,
-    retired_devices_do_not_end_the_check_for_stale_times,
+    readings_of_one_tick_stay_and_retries_do_not,
+    stopped_clock_yields_the_time_of_arrival,
     each_timestamp_has_its_own_format,
     date_order_follows_from_the_rows,
     ambiguous_dates_are_logged_or_configured,

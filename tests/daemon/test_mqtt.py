@@ -224,23 +224,19 @@ def valve(value, name="trv", **members):
     return f"zigbee2mqtt/{name}", json.dumps({"t": value, "time": STALE, **members})
 
 
-def stale_timestamp_loses_no_reading(node):
-    """Also across a restart, before and after the timestamp is known to be stale."""
-    topics, before = ["z=zigbee2mqtt/+device"], time.time() - 1
+def repeated_timestamp_loses_no_reading(node):
+    """Also across a restart."""
+    topics = ["z=zigbee2mqtt/+device"]
     record(node, topics, [valve(20.5), valve(21.5), valve(21.5), valve(1, "other")])
-    assert f"device=trv repeats the timestamp {STALE}" in node.said, node.said
     record(node, topics, [valve(21.5), valve(22.5), valve(2, "other")])
     stored = rows(node, "z", timed=True)
-    for name, values in ("trv", [20.5, 21.5, 21.5, 21.5, 22.5]), ("other", [1, 2]):
-        first, *later = (row for row in stored if row["device"] == name)
-        expect([row["t"] for row in (first, *later)], values)
-        assert first["time"] == STALE_S and all(row["time"] > before for row in later)
+    expect([row["t"] for row in stored], [20.5, 21.5, 1, 22.5, 2])
+    expect({row["time"] for row in stored}, {STALE_S})
 
 
 def retries_and_backlogs_keep_their_timestamps(node):
     messages = [valve(1), valve(1), valve(1, hum=5), valve(2, time=STALE_S + 60)]
     record(node, ["z=zigbee2mqtt/+device"], messages)
-    assert "repeats the timestamp" not in node.said
     expect(
         rows(node, "z", timed=True),
         [
@@ -255,8 +251,8 @@ def settings_choose_the_time_of_a_message(node):
     messages = [valve(1), valve(2), ("lines", f"m,id=a t=3 {STALE_S}")]
     before = time.time() - 1
     record(node, topics, messages, "--time", "named=time", "--arrival-time", "now")
-    assert "which replace the earlier ones" in node.said
-    expect(rows(node, "named", True), [{"time": STALE_S, "device": "trv", "t": 2}])
+    named = [{"time": STALE_S, "device": "trv", "t": value} for value in (1, 2)]
+    expect(rows(node, "named", True), named)
     stored = rows(node, "now", timed=True)
     expect(sorted(row["t"] for row in stored if row["time"] > before), [1, 2, 3])
 
@@ -411,7 +407,7 @@ CASES = [
     overlapping_and_unnamed_wildcards,
     bad_payloads_are_kept_as_text,
     retained_messages_need_a_timestamp,
-    stale_timestamp_loses_no_reading,
+    repeated_timestamp_loses_no_reading,
     retries_and_backlogs_keep_their_timestamps,
     settings_choose_the_time_of_a_message,
     invalid_settings_are_explained,

@@ -392,7 +392,7 @@ def fixture_rejects_an_unlisted_file(node):
 def guard_stays_and_stops_older_releases(node):
     guard = node.state / GUARD
     assert node.record(f"m,z=a v=1 {T0}000000000\n", *QUIET) == 0
-    current = b"QRESWAL\3" + bytes(12) + bytes.fromhex("121a80c4")
+    current = b"QRESWAL\4" + bytes(12) + bytes.fromhex("29b3be56")
     assert guard.read_bytes() == current
     back_up(node)
     assert (restore(node.folder) / GUARD).read_bytes() == current
@@ -401,11 +401,12 @@ def guard_stays_and_stops_older_releases(node):
     assert not guard.exists()
     values(node.state, "DELETE FROM m WHERE time < 0")
     assert guard.read_bytes() == current
-    guard.write_text("garbage")
-    run_on(node, 0, "--tend")
-    assert guard.read_bytes() == current
+    for old in b"garbage", b"QRESWAL\3" + bytes(12) + bytes.fromhex("121a80c4"):
+        guard.write_bytes(old)
+        run_on(node, 0, "--tend")
+        assert guard.read_bytes() == current
 
-    guard.write_bytes(b"QRESWAL\4" + bytes(12) + bytes.fromhex("29b3be56"))
+    guard.write_bytes(b"QRESWAL\5" + bytes(12) + bytes.fromhex("4c8b6c66"))
     before = files(node.state)
     assert node.record("") == 3 and "newer version" in node.said, node.said
     assert "newer version" in command(node.state, "DROP MEASUREMENT m").stderr

@@ -30,6 +30,7 @@ struct model_row {
     unsigned device;
     bool has_own_time;
     bool is_point;
+    bool is_removed;
     uint16_t stamps[FIELD_COUNT];
 };
 
@@ -41,7 +42,8 @@ struct bench {
     struct series_builder builder;
     struct row_batch batch;
     uint64_t payload_sequence;
-    struct qres_buffer model;
+    struct qres_buffer model;  /* the rows as they arrived */
+    struct qres_buffer merged; /* by settle_model() */
     unsigned damage_count;
 };
 
@@ -73,6 +75,7 @@ static void close_bench(struct bench *bench) {
     series_builder_free(&bench->builder);
     row_batch_free(&bench->batch);
     qres_buffer_free(&bench->model);
+    qres_buffer_free(&bench->merged);
     (void)snprintf(command, sizeof command, "rm -r %s", bench->state);
     /* NOLINTNEXTLINE(cert-env33-c): the name is the test's own */
     assert_int_equal(system(command), 0);
@@ -204,14 +207,23 @@ static void put_random_rows(struct bench *bench, uint64_t *seed, unsigned count,
                                     (2 * DAY_S / time_count),
             .device = (unsigned)(random_u64(seed) % 12),
             .has_own_time = random_u64(seed) % 8 != 0,
-            /* The first rows are those of release 0.4. */
-            .is_point = bench->random_count++ >= 300};
+        };
+        /* Half of the devices also send readings, which are often retries. */
+        bool is_plain = row.device > 5 && random_u64(seed) % 4 != 0;
+        unsigned value_count =
+            is_plain ? 1 + (unsigned)(random_u64(seed) % 2) : 3;
 
-        for (unsigned k = 0; k < 3; k++) {
+        /* The first untagged rows are those of release 0.4. */
+        row.is_point =
+            !is_plain && (bench->random_count++ >= 150 || row.device != 0);
+        for (unsigned k = 0; k < value_count; k++) {
             uint64_t bits = random_u64(seed);
 
-            row.stamps[(bits >> 8) % (bits % 16 == 0 ? FIELD_COUNT : 8)] =
-                (uint16_t)(1 + (bits >> 32) % 25);
+            row.stamps[(bits >> 8) % (bits % 16 == 0 ? FIELD_COUNT
+                                      : is_plain     ? 3
+                                                     : 8)] =
+                (uint16_t)(1 + (bits >> 32) % (is_plain ? 2 : 25) *
+                                   (is_plain ? 6 : 1));
         }
         put_row(bench, row);
     }
@@ -228,40 +240,118 @@ static int compare_model_rows(const void *left, const void *right) {
                                   : (a->sequence < b->sequence ? -1 : 1);
 }
 
-static bool merge_into(struct model_row *into, const struct model_row *row) {
-    if (into->device != row->device || (row->device == 0 && !row->is_point) ||
-        !into->has_own_time || !row->has_own_time) {
-        return false;
+static bool has_same_value(const struct model_row *a, const struct model_row *b,
+                           unsigned field) {
+    return a->stamps[field] == b->stamps[field] ||
+           (a->stamps[field] != 0 && b->stamps[field] != 0 &&
+            are_equal(value_of(field, a->stamps[field]),
+                      value_of(field, b->stamps[field])));
+}
+
+static bool is_reading(const struct model_row *row) {
+    return row->has_own_time && row->device != 0 && !row->is_point;
+}
+
+/* Of a reading among the `index` rows before it. */
+static bool is_retry(const struct model_row *row, size_t index) {
+    for (const struct model_row *old = row;
+         index-- != 0 && (--old)->time_s == row->time_s;) {
+        unsigned field = 0;
+
+        while (field < FIELD_COUNT && has_same_value(old, row, field)) {
+            field++;
+        }
+        if (field == FIELD_COUNT && old->device == row->device &&
+            is_reading(old)) {
+            return true;
+        }
     }
+    return false;
+}
+
+static bool conflicts(const struct model_row *a, const struct model_row *b) {
     for (unsigned i = 0; i < FIELD_COUNT; i++) {
-        if (row->stamps[i] != 0 &&
-            (into->stamps[i] == 0 || !are_equal(value_of(i, into->stamps[i]),
-                                                value_of(i, row->stamps[i])))) {
+        if (a->stamps[i] != 0 && b->stamps[i] != 0 &&
+            !has_same_value(a, b, i)) {
+            return true;
+        }
+    }
+    return a->is_removed;
+}
+
+static void merge_into(struct model_row *into, const struct model_row *row) {
+    for (unsigned i = 0; i < FIELD_COUNT; i++) {
+        if (row->stamps[i] != 0 && !has_same_value(into, row, i)) {
             into->stamps[i] = row->stamps[i];
             into->revision = row->revision;
         }
     }
-    return true;
+}
+
+static void remove_fields(struct model_row *row,
+                          const struct model_row *point) {
+    row->is_removed = true;
+    for (unsigned i = 0; i < FIELD_COUNT; i++) {
+        row->stamps[i] = point->stamps[i] != 0 ? 0 : row->stamps[i];
+        row->is_removed &= row->stamps[i] == 0;
+    }
+}
+
+/* The row that another merges into, among the `count` that precede it. */
+static struct model_row *find_target(struct model_row *rows, size_t count,
+                                     const struct model_row *row) {
+    struct model_row *first = NULL;
+    struct model_row *last = NULL;
+
+    for (size_t k = count; k-- > 0 && rows[k].time_s == row->time_s;) {
+        if (rows[k].device == row->device && rows[k].has_own_time) {
+            if (first != NULL && row->device != 0 && row->is_point) {
+                remove_fields(first, row);
+            }
+            first = &rows[k];
+            last = last != NULL ? last : first;
+        }
+    }
+    if (row->device == 0) {
+        return row->is_point ? last : NULL;
+    }
+    if (first == NULL || row->is_point || !conflicts(first, row)) {
+        return first;
+    }
+    return conflicts(last, row) ? NULL : last;
 }
 
 static size_t settle_model(struct bench *bench) {
-    struct model_row *rows = (void *)bench->model.data;
+    struct model_row *arrived = (void *)bench->model.data;
+    size_t count = bench->model.size / sizeof *arrived;
+    struct model_row *rows;
+    size_t merged_count = 0;
     size_t kept = 0;
 
-    qsort(rows, bench->model.size / sizeof *rows, sizeof *rows,
-          compare_model_rows);
-    for (size_t i = 0; i < bench->model.size / sizeof *rows; i++) {
-        bool is_merged = false;
+    qsort(arrived, count, sizeof *arrived, compare_model_rows);
+    bench->merged.size = 0;
+    assert_int_equal(qres_buffer_put(&bench->merged, NULL, bench->model.size),
+                     0);
+    rows = (void *)bench->merged.data;
+    for (size_t i = 0; i < count; i++) {
+        const struct model_row *row = &arrived[i];
+        struct model_row *into;
 
-        for (size_t k = kept;
-             k-- > 0 && rows[k].time_s == rows[i].time_s && !is_merged;) {
-            is_merged = merge_into(&rows[k], &rows[i]);
+        if (is_reading(row) && is_retry(row, i)) {
+            continue;
         }
-        if (!is_merged) {
+        into = row->has_own_time ? find_target(rows, merged_count, row) : NULL;
+        if (into != NULL) {
+            merge_into(into, row);
+        } else {
+            rows[merged_count++] = *row;
+        }
+    }
+    for (size_t i = 0; i < merged_count; i++) {
+        if (!rows[i].is_removed) {
             rows[kept++] = rows[i];
         }
     }
-    bench->model.size = kept * sizeof *rows;
     return kept;
 }
 
@@ -290,7 +380,7 @@ static void expect_row(const struct series_row *row,
 static void expect_scan(struct bench *bench, struct series_filter filter,
                         void (*disturb)(struct bench *bench)) {
     size_t count = settle_model(bench);
-    const struct model_row *rows = (const void *)bench->model.data;
+    const struct model_row *rows = (const void *)bench->merged.data;
     const struct series_row *row;
     struct series_scan *scan;
     struct fault fault = {0};
@@ -317,6 +407,35 @@ static void expect_scan(struct bench *bench, struct series_filter filter,
 
 static const struct series_filter everything = {.from_ns = INT64_MIN,
                                                 .to_ns = INT64_MAX};
+
+/* The other fields still decide which rows merge. */
+static void expect_one_field(struct bench *bench, unsigned field) {
+    size_t count = settle_model(bench);
+    const struct model_row *rows = (const void *)bench->merged.data;
+    struct series_filter filter = everything;
+    struct name_table fields = {0};
+    const struct series_row *row;
+    struct series_scan *scan;
+    struct fault fault = {0};
+    char name[16];
+
+    assert_int_equal(name_table_add(&fields, name_field(field, name)), 0);
+    filter.fields = &fields;
+    expect_success(
+        series_scan_open(&scan, bench->state, STREAM, &filter, &fault), &fault);
+    for (size_t i = 0; i < count; i++) {
+        unsigned stamp = rows[i].stamps[field];
+
+        expect_success(series_scan_next(scan, &row, &fault), &fault);
+        assert_non_null(row);
+        assert_int_equal(row->sequence, rows[i].sequence);
+        assert_int_equal(row->field_count, stamp != 0);
+        assert_true(stamp == 0 ||
+                    are_equal(row->fields[0].value, value_of(field, stamp)));
+    }
+    series_scan_close(scan);
+    name_table_free(&fields);
+}
 
 static void expect_all_scans(struct bench *bench, size_t memory_max) {
     const struct series_tag tags[] = {{cell_of("device"), cell_of("d,=\\ 1")},
@@ -372,6 +491,49 @@ static void scans_match_the_model_at_every_stage(void **state) {
     compact(&bench, 0);
     assert_int_equal(count_segments(&bench), 1); /* both months are sparse */
     expect_all_scans(&bench, 1); /* no window can hold one timestamp */
+    close_bench(&bench);
+}
+
+static void readings_merge_alike_at_every_stage(void **state) {
+    uint64_t seed = 42;
+    struct bench bench;
+
+    (void)state;
+    open_bench(&bench);
+    for (unsigned round = 0; round < 12; round++) {
+        put_random_rows(&bench, &seed, 200, 8);
+        if (round % 3 != 1) {
+            checkpoint(&bench, round % 3 == 0);
+        }
+        if (round % 5 == 4) {
+            compact(&bench, 0);
+        }
+        expect_scan(&bench, everything, NULL);
+        expect_one_field(&bench, round % 4 == 3 ? 9 : round % 4);
+    }
+    close_bench(&bench);
+}
+
+/* They fill several runs. */
+static void stopped_clock_keeps_every_reading(void **state) {
+    struct bench bench;
+
+    (void)state;
+    open_bench(&bench);
+    for (unsigned round = 0; round < 2; round++) {
+        for (unsigned i = 0; i < 1500; i++) {
+            put_row(&bench,
+                    (struct model_row){.time_s = START_S + (i == 7),
+                                       .device = 1,
+                                       .has_own_time = true,
+                                       .stamps = {(uint16_t)(1 + i), [5] = 2}});
+        }
+        checkpoint(&bench, true);
+    }
+    assert_int_equal(settle_model(&bench), 1500);
+    expect_one_field(&bench, 5);
+    compact(&bench, 0);
+    expect_scan(&bench, everything, NULL);
     close_bench(&bench);
 }
 
@@ -458,8 +620,11 @@ static void months_merge_around_interrupted_checkpoints(void **state) {
 }
 
 static void retry_does_not_change_the_revision(void **state) {
-    struct model_row model = {
-        .time_s = START_S, .device = 1, .has_own_time = true, .stamps = {3}};
+    struct model_row model = {.time_s = START_S,
+                              .device = 1,
+                              .has_own_time = true,
+                              .is_point = true,
+                              .stamps = {3}};
     const struct series_row *row;
     struct series_scan *scan;
     struct fault fault = {0};
@@ -605,6 +770,8 @@ int main(void) {
     static struct rows rows;
 
     ROWS_TEST(&rows, scans_match_the_model_at_every_stage);
+    ROWS_TEST(&rows, readings_merge_alike_at_every_stage);
+    ROWS_TEST(&rows, stopped_clock_keeps_every_reading);
     ROWS_TEST(&rows, rows_cross_row_groups_and_windows);
     ROWS_TEST(&rows, scan_survives_checkpoint_and_compaction);
     ROWS_TEST(&rows, months_merge_around_interrupted_checkpoints);

@@ -267,7 +267,6 @@ extern const struct file_kind zone_file_kind;
 extern const struct file_kind patterned_file_kind; /* has the entry's shape */
 extern const struct file_kind sealed_file_kind; /* ends with a checksum line */
 extern const struct file_kind summed_file_kind; /* ends with its CRC-32C */
-extern const struct file_kind batch_file_kind;
 extern const struct file_kind updates_file_kind;
 extern const struct file_kind points_file_kind; /* line protocol, or empty */
 extern const struct file_kind queue_file_kind;

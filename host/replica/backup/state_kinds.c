@@ -17,7 +17,6 @@
 #include "qres/hash.h"
 #include "query_time.h"
 #include "replica_backup_private.h"
-#include "row_batch.h"
 #include "row_time.h"
 #include "segment_list.h"
 
@@ -105,21 +104,6 @@ static bool has_final_checksum(const struct state_entry *entry,
                                  qres_crc32c(0, bytes.text, bytes.size - 4);
 }
 
-static int skip_batch_row(void *context, const struct series_row *row,
-                          struct fault *fault) {
-    (void)context;
-    (void)row;
-    (void)fault;
-    return QRES_OK;
-}
-
-static bool is_row_batch(const struct state_entry *entry,
-                         struct qres_cell bytes) {
-    (void)entry;
-    return row_batch_decode(bytes, skip_batch_row, NULL, &(struct fault){0}) !=
-           QRES_E_DATA;
-}
-
 /* Any record may be torn, but its sequence is below 2^32 (spec/store.md 6). */
 static bool begins_with_sequence(const struct state_entry *entry,
                                  struct qres_cell bytes) {
@@ -155,8 +139,6 @@ const struct file_kind sealed_file_kind = {verify_content, repair_by_removal,
                                            .accepts = has_checksum_line};
 const struct file_kind summed_file_kind = {verify_content, repair_by_removal,
                                            .accepts = has_final_checksum};
-const struct file_kind batch_file_kind = {verify_content, repair_by_removal,
-                                          .accepts = is_row_batch};
 const struct file_kind updates_file_kind = {verify_content, repair_by_removal,
                                             .accepts = begins_with_sequence};
 const struct file_kind points_file_kind = {verify_content, repair_by_removal,
