@@ -252,7 +252,8 @@ static int print_row(void *context, const struct series_row *row,
 
 /* Returns the rows as text, which the caller frees. */
 static char *parse_case(const struct message_case *row, struct fault *fault) {
-    struct message_parser parser = {.options = {.key = row->key,
+    struct stream_dialect dialect = {0};
+    struct message_parser parser = {.options = {.dialect = &dialect, .key = row->key,
                                                 .time = row->time,
                                                 .separator = row->separator}};
     struct time_zone *zone = NULL;
@@ -272,7 +273,7 @@ static char *parse_case(const struct message_case *row, struct fault *fault) {
     replace_byte(payload, '\'', '"');
     assert_true(row->zone == NULL ||
                 time_zone_open(&zone, row->zone, fault) == QRES_OK);
-    parser.options.zone = zone;
+    dialect.zone = zone;
     if (row->header == NULL) {
         result = device_message_parse(&parser, &message, print_row, out, fault);
     } else {

@@ -25,8 +25,17 @@ static int note(void *context, bool is_text, struct qres_cell head,
     return QRES_OK;
 }
 
+/* The default settings, of a stream that has shown nothing yet. */
+static const struct message_options *new_stream(void) {
+    static struct stream_dialect dialect;
+    static const struct message_options options = {.dialect = &dialect};
+
+    dialect = (struct stream_dialect){0};
+    return &options;
+}
+
 static const char *record(const char *text, size_t piece) {
-    struct lines lines = {.put = note,
+    struct lines lines = {.put = note, .options = new_stream(),
                           .clock = {.now_s = 1767323050},
                           .preamble = {.is_open = true}};
     size_t size = strlen(text);
@@ -241,7 +250,7 @@ static void takes_form(void **state) {
 
 static void cuts_endless_lines(void **state) {
     static char line[3 * LINE_MOST / 2];
-    struct lines lines = {.put = note};
+    struct lines lines = {.put = note, .options = new_stream()};
 
     (void)state;
     came[0] = '\0';
@@ -254,7 +263,7 @@ static void cuts_endless_lines(void **state) {
 
 /* Names may come long before their first row: they are kept as text, too. */
 static void waits_for_rows(void **state) {
-    struct lines lines = {.put = note};
+    struct lines lines = {.put = note, .options = new_stream()};
 
     (void)state;
     came[0] = '\0';
@@ -291,7 +300,7 @@ static const struct {
 
 static void decides_in_a_pause(void **state) {
     size_t i = (size_t)*state;
-    struct lines lines = {.put = note};
+    struct lines lines = {.put = note, .options = new_stream()};
 
     came[0] = '\0';
     assert_int_equal(
@@ -343,7 +352,7 @@ static void gathers_a_tick(void **state) {
     size_t i = (size_t)*state;
 
     for (size_t piece = 1; piece < 40; piece++) {
-        struct lines lines = {.put = note, .by_name = true};
+        struct lines lines = {.put = note, .options = new_stream(), .by_name = true};
         size_t size = strlen(ticks[i].lines);
 
         came[0] = '\0';
@@ -365,7 +374,7 @@ static void gathers_a_tick(void **state) {
 static void ends_a_tick(void **state) {
     for (int comes_again = 0; comes_again < 2; comes_again++) {
         struct lines lines = {
-            .put = note, .by_name = true, .come_again = comes_again};
+            .put = note, .options = new_stream(), .by_name = true, .come_again = comes_again};
 
         (void)state;
         came[0] = '\0';
@@ -386,7 +395,7 @@ static void splits_a_followed_file_without_a_clock(void **state) {
 
     (void)state;
     for (size_t pause = 8; pause < sizeof text; pause++) {
-        struct lines lines = {.put = note, .come_again = true};
+        struct lines lines = {.put = note, .options = new_stream(), .come_again = true};
 
         came[0] = '\0';
         assert_int_equal(lines_take(&lines, text, pause, "1"), QRES_OK);
@@ -413,7 +422,7 @@ static int note_row(void *context, bool is_text, struct qres_cell head,
 /* Without series rows, as in a part, further names are text. */
 static void bounds_the_names(void **state) {
     size_t columns = 0;
-    struct lines lines = {.put = note_row, .context = &columns};
+    struct lines lines = {.put = note_row, .options = new_stream(), .context = &columns};
     char line[32];
 
     (void)state;

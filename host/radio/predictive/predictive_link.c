@@ -199,6 +199,7 @@ bool predictive_link_time(const struct predictive_link *link,
                           const uint8_t *samples, int64_t *time_ns) {
     const struct qres_column *columns = link->wire.packets.columns;
     struct series_value value;
+    struct qres_moment moment;
     char text[40] = "";
 
     QRES_ASSERT(link->time_column < link->column_count);
@@ -213,7 +214,11 @@ bool predictive_link_time(const struct predictive_link *link,
     } else if (value.type == SERIES_INTEGER || value.type == SERIES_UNSIGNED) {
         (void)snprintf(text, sizeof text, "%lld", (long long)value.integer);
     }
-    return row_time_read("", qres_cell_of(text), NULL, 0, time_ns);
+    if (!row_time_read("", qres_cell_of(text), &moment)) {
+        return false;
+    }
+    *time_ns = qres_moment_utc(&moment);
+    return true;
 }
 
 uint64_t predictive_row_approximate(const struct series_row *row) {
