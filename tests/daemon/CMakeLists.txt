@@ -47,7 +47,7 @@ function(add_faulty_program name program source)
 endfunction()
 
 recorder_test(recorder GROUP heavy)
-recorder_test(table_reading GROUP extended)
+recorder_tests(extended table_reading stream_dialect)
 recorder_tests(main input_formats query_table)
 recorder_tests(heavy sources retention size_limit wrong_clock)
 recorder_tests(extended configuration hours command_line device_input predictive

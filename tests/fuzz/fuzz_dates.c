@@ -54,7 +54,9 @@ static void check_cell(struct stream_dialect *dialect, struct qres_cell cell) {
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     struct stream_dialect dialect = {0};
 
-    FUZZ_REQUIRE(stream_dialect_survey_named(&dialect, qres_cell_of("\n"), (struct qres_cell){data, size}) == QRES_OK);
+    FUZZ_REQUIRE(stream_dialect_survey_named(&dialect, qres_cell_of("\n"),
+                                             (struct qres_cell){data, size}) ==
+                 QRES_OK);
     for (size_t at = 0; at < size;) {
         const uint8_t *end = memchr(data + at, '\n', size - at);
         size_t length = end != NULL ? (size_t)(end - data) - at : size - at;

@@ -56,10 +56,12 @@ static void parse_csv(struct message_parser *parser,
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     const struct device_message message = {.payload = {data, size},
                                            .now_ns = NOW_NS,
-                                           .has_quoted_numbers = size % 2 == 0, .ahead = {data, size}};
+                                           .has_quoted_numbers = size % 2 == 0,
+                                           .ahead = {data, size}};
     struct stream_dialect dialect = {.seeks_time_field = size % 3 == 0};
     struct message_parser parser = {
-        .options = {.dialect = &dialect, .key = "id,a.b",
+        .options = {.dialect = &dialect,
+                    .key = "id,a.b",
                     .time = size % 5 == 0 ? "params.ts" : NULL,
                     .separator = size % 7 == 0 ? '_' : '\0'}};
     struct time_zone *zone;
@@ -69,7 +71,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
 
     FUZZ_REQUIRE(time_zone_open(&zone, "-03:30", &fault) == QRES_OK);
     dialect.zone = zone;
-    FUZZ_REQUIRE(message_sample_choose(&parser, message.payload, NOW_NS) == QRES_OK);
+    FUZZ_REQUIRE(message_sample_choose(&parser, message.payload, NOW_NS) ==
+                 QRES_OK);
     result = device_message_parse(&parser, &message, check_row, &count, &fault);
     FUZZ_REQUIRE(result == fault.result);
     FUZZ_REQUIRE(result == QRES_OK ? count != 0

@@ -91,7 +91,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     size_t piece = 1u + dice_u8(&dice);
     size_t rows = 0;
     struct stream_dialect dialect = {.seeks_time_field = piece % 2 == 0};
-    const struct message_options options = {.key = piece % 11 < 3 ? "id,a" : NULL, .dialect = &dialect};
+    const struct message_options options = {
+        .key = piece % 11 < 3 ? "id,a" : NULL, .dialect = &dialect};
     const struct lines fresh = {.put = check,
                                 .context = &rows,
                                 .put_series =

@@ -138,8 +138,7 @@ static const struct message_case times[] = {
          "|now|time='9999-01-01T00:00:00Z'"),
     CASE("dotted date", "{'time':'03.04.2026 10:00:00','v':1}",
          "|2026-04-03 10:00:00|v=1"),
-    CASE("ambiguous date", "{'time':'03/04/2026 10:00:00'}",
-         "|now|time='03/04/2026 10:00:00'"),
+    CASE("ambiguous date", "{'time':'03/04/2026 10:00:00'}", "!set date-order"),
     CASE("month first", "{'time':'12/20/2026 10:00:00','v':1}", AT_TEN "v=1"),
     CASE("setting", "{'time':1797760809,'a':[{'b':1797760800}]}",
          AT_TEN "time=1797760809", .time = "a.0.b"),
@@ -253,7 +252,8 @@ static int print_row(void *context, const struct series_row *row,
 /* Returns the rows as text, which the caller frees. */
 static char *parse_case(const struct message_case *row, struct fault *fault) {
     struct stream_dialect dialect = {0};
-    struct message_parser parser = {.options = {.dialect = &dialect, .key = row->key,
+    struct message_parser parser = {.options = {.dialect = &dialect,
+                                                .key = row->key,
                                                 .time = row->time,
                                                 .separator = row->separator}};
     struct time_zone *zone = NULL;

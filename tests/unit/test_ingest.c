@@ -35,7 +35,8 @@ static const struct message_options *new_stream(void) {
 }
 
 static const char *record(const char *text, size_t piece) {
-    struct lines lines = {.put = note, .options = new_stream(),
+    struct lines lines = {.put = note,
+                          .options = new_stream(),
                           .clock = {.now_s = 1767323050},
                           .preamble = {.is_open = true}};
     size_t size = strlen(text);
@@ -114,8 +115,8 @@ static const struct {
      "time,c1,c2|NOW,Unit 7,5\ntime,c1,c2|NOW,2026-01-02 03:04,1\n"
      "time,c1,c2|NOW,1, 2\n"},
     {"thousands with decimal commas", "-1.311,5;2 000 001,25;1.31,5;1.311\n",
-     "time,c1,c2,c3,c4|NOW,-1311.5,2000001.25,\"1.31,5\",1.311\n"},
-    {"thousands between tabs", "1,234\t2\n", "time,c1,c2|NOW,\"1,234\",2\n"},
+     "time,c1,c2,c3,c4|NOW,-1311.5,2000001.25,\"1.31,5\",1311\n"},
+    {"thousands or decimals", "1,234\t2\n", "text|NOW,\"1,234\t2\"\n"},
     {"blanks, two titles, names again",
      "procs --mem--\n r  b\n 1  2 \n r  b\n 3  4\n",
      "text|NOW,procs --mem--\ntime,r,b|NOW,1,2\ntime,r,b|NOW,3,4\n"},
@@ -352,7 +353,8 @@ static void gathers_a_tick(void **state) {
     size_t i = (size_t)*state;
 
     for (size_t piece = 1; piece < 40; piece++) {
-        struct lines lines = {.put = note, .options = new_stream(), .by_name = true};
+        struct lines lines = {
+            .put = note, .options = new_stream(), .by_name = true};
         size_t size = strlen(ticks[i].lines);
 
         came[0] = '\0';
@@ -373,8 +375,10 @@ static void gathers_a_tick(void **state) {
 /* A row ends when nothing came between two looks; not if it comes again. */
 static void ends_a_tick(void **state) {
     for (int comes_again = 0; comes_again < 2; comes_again++) {
-        struct lines lines = {
-            .put = note, .options = new_stream(), .by_name = true, .come_again = comes_again};
+        struct lines lines = {.put = note,
+                              .options = new_stream(),
+                              .by_name = true,
+                              .come_again = comes_again};
 
         (void)state;
         came[0] = '\0';
@@ -395,7 +399,8 @@ static void splits_a_followed_file_without_a_clock(void **state) {
 
     (void)state;
     for (size_t pause = 8; pause < sizeof text; pause++) {
-        struct lines lines = {.put = note, .options = new_stream(), .come_again = true};
+        struct lines lines = {
+            .put = note, .options = new_stream(), .come_again = true};
 
         came[0] = '\0';
         assert_int_equal(lines_take(&lines, text, pause, "1"), QRES_OK);
@@ -422,7 +427,8 @@ static int note_row(void *context, bool is_text, struct qres_cell head,
 /* Without series rows, as in a part, further names are text. */
 static void bounds_the_names(void **state) {
     size_t columns = 0;
-    struct lines lines = {.put = note_row, .options = new_stream(), .context = &columns};
+    struct lines lines = {
+        .put = note_row, .options = new_stream(), .context = &columns};
     char line[32];
 
     (void)state;

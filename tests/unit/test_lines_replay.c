@@ -62,7 +62,8 @@ static struct counts read_file(const char *text, size_t cut, bool by_name) {
     struct counts counts = {0};
     struct stream_dialect dialect = {0};
     const struct message_options options = {.dialect = &dialect};
-    const struct lines fresh = {.put = count_row, .options = &options,
+    const struct lines fresh = {.put = count_row,
+                                .options = &options,
                                 .context = &counts,
                                 .put_series = count_series,
                                 .clock = {.now_s = 1767323045},

@@ -277,7 +277,6 @@ static int list_field_names(struct lines *lines, struct qres_buffer *room,
     struct qres_cell head = qres_buffer_view(&order->head);
     struct qres_cell name;
 
-    RETURN_IF_ERROR(line_input_to_utf8(lines, &head, &lines->input.converted));
     for (struct qres_cell rest = head; qres_row_next_cell(&rest, ',', &name);) {
         if (name_table_add(all, qres_cell_bare(name)) == NAME_NONE) {
             return QRES_E_MEMORY;

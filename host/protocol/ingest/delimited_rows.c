@@ -140,7 +140,7 @@ static int write_cells(struct lines *lines, struct qres_cell line,
         RETURN_IF_ERROR(csv_output_plain(&lines->row, ","));
         RETURN_IF_ERROR(table_numbers_put(lines, line, i, cell));
     }
-    return QRES_OK;
+    return line_input_to_utf8(lines, &lines->row);
 }
 
 int delimited_put_row(struct lines *lines, struct qres_cell line,
@@ -414,8 +414,11 @@ static int pad_short_row(struct lines *lines, struct qres_cell *line) {
     size_t cells;
 
     if (is_first && (lines->columns == 0 || lines->above.is_certain)) {
-        separator = qres_line_guess_separator(header_lines_last(lines, 0));
-        width = qres_row_count_cells(header_lines_last(lines, 0), separator);
+        struct qres_cell names =
+            qres_cell_trim(header_lines_last(lines, 0), "", QRES_SEPARATORS);
+
+        separator = qres_line_guess_separator(names);
+        width = qres_row_count_cells(names, separator);
     } else if (width == 0 ||
                (lines->columns != 0 &&
                 (fits_table(lines, plain) ||

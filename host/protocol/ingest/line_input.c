@@ -151,28 +151,30 @@ int lines_take(struct lines *lines, const char *bytes, size_t size,
 }
 
 /* A text that is implausible in the guessed encoding keeps its bytes. */
-int line_input_to_utf8(struct lines *lines, struct qres_cell *text,
-                       struct qres_buffer *room) {
-    struct line_input *input = &lines->input;
-    struct qres_cell ahead = line_input_ahead(lines);
+int line_input_to_utf8(struct lines *lines, struct qres_buffer *text) {
+    struct encoding_survey *survey = &lines->input.survey;
+    struct qres_cell original = qres_buffer_view(text);
     struct text_converter converter = {.keeps_invalid = true};
+    struct qres_buffer converted = {0};
     int result = QRES_OK;
 
-    if (text_is_utf8(*text)) {
+    if (text_is_utf8(original)) {
         return QRES_OK;
     }
-    if (input->survey.legacy == 0 && ahead.size != 0) {
+    if (survey->legacy == 0) {
+        struct qres_cell ahead = line_input_ahead(lines);
+
         ahead.size = text_complete_size(ahead);
-        encoding_survey_add(&input->survey, ahead);
+        encoding_survey_add(survey, ahead);
     }
-    if (!encoding_survey_is_enough(&input->survey)) {
-        encoding_survey_add(&input->survey, *text);
+    if (!encoding_survey_is_enough(survey)) {
+        encoding_survey_add(survey, original);
     }
-    converter.encoding = encoding_guess(&input->survey);
+    converter.encoding = encoding_guess(survey);
     if (!converter.encoding.is_doubtful) {
-        room->size = 0;
-        result = text_to_utf8(&converter, *text, room);
-        *text = qres_buffer_view(room);
+        result = text_to_utf8(&converter, original, &converted);
+        qres_buffer_free(text);
+        *text = converted;
     }
     text_converter_close(&converter);
     return result;

@@ -8,6 +8,8 @@
 #include "protocol_ingest_private.h"
 #include "text_csv.h"
 
+#define DAY_S 86400
+
 bool lines_use_arrival(const struct lines *lines) {
     return lines->options->uses_arrival;
 }
@@ -91,13 +93,60 @@ bool lines_read_time(struct lines *lines, struct qres_cell cell,
     return true;
 }
 
-bool lines_time(struct lines *lines, struct qres_cell row, int64_t *time_s) {
+/*
+ * Whether a query finds the instant of the row that the course has just taken.
+ * It reads the file of a day in UTC, and follows the rows from its midnight on.
+ */
+static bool is_evident_instant(const struct lines *lines,
+                               const struct row_course *before) {
+    const struct stream_dialect *dialect = lines->options->dialect;
+    const struct qres_moment local = {.clock_ns = dialect->course.clock_ns};
+    int64_t time_ns = dialect->course.utc_ns;
+    int64_t time_s = series_seconds(time_ns);
+    int64_t day_s = time_s - (time_s % DAY_S + DAY_S) % DAY_S;
+    int64_t last_s = series_seconds(before->utc_ns);
+
+    if (row_time_utc(&local, dialect->zone, time_s - DAY_S) ==
+        row_time_utc(&local, dialect->zone, time_s + DAY_S)) {
+        return true;
+    }
+    if (series_seconds(before->latest_ns) < day_s &&
+        lines->clock.recorded_s < day_s) {
+        last_s = day_s;
+    }
+    return last_s >= day_s && last_s < day_s + DAY_S &&
+           row_time_utc(&local, dialect->zone, last_s + ROW_ONWARD_S) ==
+               time_ns;
+}
+
+static int add_offset(struct lines *lines, struct qres_cell *row, size_t size) {
+    const struct row_course *course = &lines->options->dialect->course;
+    const struct qres_moment moment = {
+        .clock_ns = course->clock_ns,
+        .offset_s = (int32_t)series_seconds(course->clock_ns - course->utc_ns),
+        .has_zone = true};
+    char text[QRES_MOMENT_TEXT_SIZE];
+
+    lines->dated.size = 0;
+    RETURN_IF_ERROR(qres_buffer_put(&lines->dated, text,
+                                    qres_moment_write_iso(&moment, text)));
+    RETURN_IF_ERROR(csv_output_raw(&lines->dated, qres_cell_after(*row, size)));
+    *row = qres_buffer_view(&lines->dated);
+    return QRES_OK;
+}
+
+int lines_time(struct lines *lines, struct qres_cell *row, bool *has_time,
+               int64_t *time_s) {
+    const struct stream_dialect *dialect = lines->options->dialect;
+    const struct row_course before = dialect->course;
+    struct qres_cell rest = *row;
     struct qres_cell cell = {NULL, 0};
     int64_t time_ns;
 
-    if (!lines->has_time || !qres_row_next_cell(&row, ',', &cell) ||
-        !lines_read_time(lines, cell, &time_ns)) {
-        return false;
+    *has_time = lines->has_time && qres_row_next_cell(&rest, ',', &cell) &&
+                lines_read_time(lines, cell, &time_ns);
+    if (!*has_time) {
+        return QRES_OK;
     }
     if (lines->order.combined.count == 0) {
         struct time_key key = {.count = 1};
@@ -106,5 +155,8 @@ bool lines_time(struct lines *lines, struct qres_cell row, int64_t *time_s) {
         column_time_follow(lines, &key, &cell, time_ns);
     }
     *time_s = series_seconds(time_ns);
-    return true;
+    return dialect->course.is_local && !is_evident_instant(lines, &before)
+               ? add_offset(lines, row,
+                            (size_t)(cell.text - row->text) + cell.size)
+               : QRES_OK;
 }

@@ -267,9 +267,9 @@ void lines_free(struct lines *lines) {
         qres_buffer_free(&lines->odd.line[i].text);
     }
     qres_buffer_free(&lines->input.held);
-    qres_buffer_free(&lines->input.converted);
     qres_buffer_free(&lines->begun);
     qres_buffer_free(&lines->padded);
+    qres_buffer_free(&lines->dated);
     table_numbers_free(lines);
     lines_preamble_free(&lines->preamble);
     qres_buffer_free(&lines->named);

@@ -135,7 +135,6 @@ struct line_framing {
 struct line_input {
     struct text_layer_state layer; /* for UTF-16 */
     struct encoding_survey survey;
-    struct qres_buffer converted; /* a row, for line_input_to_utf8() */
     bool has_begun;
     struct qres_buffer held; /* decoded, but not parsed yet */
     bool is_idle;            /* nothing has come since the last tick */
@@ -162,7 +161,7 @@ struct held_preamble {
     bool is_idle;     /* no line has come since the last tick */
     unsigned ticks;
     size_t kept;        /* so many of the lines are already stored as text */
-    size_t title_count; /* lines that the rows ahead show to be a preamble */
+    uint64_t title_end; /* the offset after a title made of numbers */
     struct qres_buffer text;
     ARRAY(struct preamble_line) lines;
 };
@@ -272,6 +271,7 @@ struct lines {
     uint8_t separator; /* may be QRES_BLANKS */
     size_t width; /* to which short rows without a header are padded; or 0 */
     struct qres_buffer padded;
+    struct qres_buffer dated;      /* a row that lines_time() has replaced */
     struct table_numbers *numbers; /* NULL until a row needs them */
     bool leads_with_time; /* the first cell of each line is a timestamp */
     bool is_established;  /* the table has names or is mostly numbers */
@@ -368,10 +368,12 @@ QRES_MUST_CHECK int lines_save_names(const struct lines *lines,
                                      struct qres_buffer *out);
 QRES_MUST_CHECK int lines_resume(struct lines *lines, struct qres_cell names);
 /*
- * A row's own time, in seconds since 1970; false if it has none that can be
- * read.
+ * Sets `has_time` and `time_s` to the own time of a table row. If a query would
+ * take that for the other instant of a repeated hour, replaces `row` by one
+ * whose timestamp has an offset. Returns 0 or QRES_E_MEMORY.
  */
-bool lines_time(struct lines *lines, struct qres_cell row, int64_t *time_s);
+int lines_time(struct lines *lines, struct qres_cell *row, bool *has_time,
+               int64_t *time_s);
 /*
  * Reads the timestamp of the next row, in any format, and updates the stream's
  * dialect.

@@ -2,8 +2,8 @@
  * lines_preamble.c: applies the header rules of files to the start of an input.
  *
  * Module: protocol/ingest. Spec: spec/recorder.md 1.1. Titles and settings are
- * held until the first evident row. Later lines are examined only if that is the
- * first line, which a long run of other rows can show to be a title.
+ * held until the first evident row. Later lines are examined only if the first
+ * line resembles a row, but may be a title.
  */
 #include <stdio.h>
 #include <string.h>
@@ -503,8 +503,8 @@ static int put_held_line(struct lines *lines, size_t index,
 }
 
 /*
- * Counts the lines of a title made of numbers, as in "94255 2018 1000" above
- * unnamed columns. Lines that are fewer than a run would not show it.
+ * Finds a title made of numbers, such as "94255 2018 1000" above unnamed
+ * columns. Only a run of rows that arrived with it can show that.
  */
 static int find_numeric_title(struct lines *lines) {
     struct held_preamble *held = &lines->preamble;
@@ -520,14 +520,23 @@ static int find_numeric_title(struct lines *lines) {
     }
     result = qres_dialect_detect(&dialect, text.text, text.size, false);
     if (result == QRES_OK && dialect.columns > 1 && !dialect.header &&
-        dialect.doubt == QRES_DOUBT_NONE && qres_dialect_lines(&dialect) != 0) {
-        held->title_count = qres_dialect_lines(&dialect);
+        dialect.doubt == QRES_DOUBT_NONE && qres_dialect_lines(&dialect) != 0 &&
+        qres_name_list_find(&dialect).size == 0) {
+        held->title_end =
+            lines->line_at +
+            line_input_size(lines, qres_buffer_view(&dialect.head));
         held->is_found = true;
         lines->separator = dialect.separator;
         lines->width = dialect.columns;
     }
     qres_dialect_free(&dialect);
     return result == QRES_E_MEMORY ? result : QRES_OK;
+}
+
+static int keep_title(struct lines *lines, struct qres_cell line,
+                      const char *time) {
+    line = qres_cell_trim(line, "\r", "\r \t");
+    return line.size != 0 ? lines_keep_text(lines, line, time) : QRES_OK;
 }
 
 static int put_held_lines(struct lines *lines, bool has_row) {
@@ -564,11 +573,16 @@ static int offer_line(struct lines *lines, struct qres_cell line,
     bool is_last = ends_preamble(lines, plain, entry.may_be_row);
 
     held->is_found = false;
+    if (held->lines.count == 0 && entry.may_be_row && !is_other_format(plain)) {
+        RETURN_IF_ERROR(find_numeric_title(lines));
+        if (held->is_found) {
+            held->is_open = false;
+            return keep_title(lines, line, time);
+        }
+    }
     if (is_last && held->lines.count == 0) {
         held->is_open = false;
-        RETURN_IF_ERROR(is_other_format(plain) ? QRES_OK
-                                               : find_numeric_title(lines));
-        return lines_preamble_take(lines, line, time);
+        return lines_parse(lines, line, time);
     }
     (void)snprintf(entry.time, sizeof entry.time, "%s", time);
     RETURN_IF_ERROR(csv_output_raw(&held->text, line));
@@ -584,10 +598,8 @@ int lines_preamble_take(struct lines *lines, struct qres_cell line,
                         const char *time) {
     struct qres_cell plain;
 
-    if (lines->preamble.title_count != 0) {
-        lines->preamble.title_count--;
-        return lines_keep_text(lines, qres_cell_trim(line, "\r", "\r \t"),
-                               time);
+    if (lines->line_at < lines->preamble.title_end) {
+        return keep_title(lines, line, time);
     }
     /* The replay of a followed file knows only of a preamble at its start. */
     lines->preamble.is_open |= !lines->come_again && qres_line_is_toa5(line);

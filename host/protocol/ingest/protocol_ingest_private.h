@@ -239,9 +239,8 @@ struct qres_cell line_input_ahead(const struct lines *lines);
 /* Parses the held text; the second only if it is overdue. */
 int line_input_release(struct lines *lines, const char *time);
 int line_input_tick(struct lines *lines, const char *time);
-/* Converts cells in a legacy encoding; `text` may then point into `room`. */
-int line_input_to_utf8(struct lines *lines, struct qres_cell *text,
-                       struct qres_buffer *room);
+/* Converts a row or header row that is in a legacy encoding. */
+int line_input_to_utf8(struct lines *lines, struct qres_buffer *text);
 
 /* ---- table_numbers.c ----------------------------------------------------- */
 

@@ -20,8 +20,6 @@
 #define AHEAD_S   DAY_S        /* covers every time zone */
 #define YEAR_S    (365 * DAY_S)
 #define HOUR_S    3600
-/* In an hour that repeats, rows may be 10 minutes late or 50 minutes apart. */
-#define ONWARD_S 1200
 
 /* ---- names -------------------------------------------------------------- */
 
@@ -170,7 +168,7 @@ int64_t row_course_expect(const struct row_course *course,
     int64_t last_s = series_seconds(course->utc_ns);
 
     if (moment->clock_ns != course->clock_ns) {
-        return last_s + (course->step_s < 0 ? -ONWARD_S : ONWARD_S);
+        return last_s + (course->step_s < 0 ? -ROW_ONWARD_S : ROW_ONWARD_S);
     }
     return llabs(course->step_s) == HOUR_S &&
                    course->count >= course->count_before
@@ -181,12 +179,15 @@ int64_t row_course_expect(const struct row_course *course,
 void row_course_add(struct row_course *course, const struct qres_moment *moment,
                     int64_t utc_ns) {
     if (utc_ns != course->utc_ns) {
-        *course = (struct row_course){.utc_ns = utc_ns,
-                                      .step_s = series_seconds(utc_ns) -
-                                                series_seconds(course->utc_ns),
-                                      .count_before = course->count};
+        course->step_s =
+            series_seconds(utc_ns) - series_seconds(course->utc_ns);
+        course->count_before = course->count;
+        course->count = 0;
     }
+    course->utc_ns = utc_ns;
     course->clock_ns = moment->clock_ns;
+    course->latest_ns = utc_ns > course->latest_ns ? utc_ns : course->latest_ns;
+    course->is_local = !moment->has_zone;
     course->count++;
 }
 

@@ -80,6 +80,9 @@ uint64_t time_outliers_add(struct time_outliers *outliers, int64_t time_s,
 
 /* ==== Repeated hours (row_time.c) ========================================= */
 
+/* In an hour that repeats, rows may be 10 minutes late or 50 minutes apart. */
+#define ROW_ONWARD_S 1200
+
 /*
  * When summer time ends, an hour of local times occurs twice. The rows before
  * such a time show which instant it is. Zeroed: no rows.
@@ -87,6 +90,8 @@ uint64_t time_outliers_add(struct time_outliers *outliers, int64_t time_s,
 struct row_course {
     int64_t utc_ns; /* of the last row */
     int64_t clock_ns;
+    bool is_local;         /* it had no offset */
+    int64_t latest_ns;     /* of all rows */
     int64_t step_s;        /* from the time before that */
     uint32_t count;        /* of the rows with that time */
     uint32_t count_before; /* and with the time before it */

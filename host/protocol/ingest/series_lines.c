@@ -129,8 +129,6 @@ int series_lines_put_table_row(struct lines *lines, struct qres_cell row,
     table.omits_first =
         !has_cell || (table.has_own_time && !order->stores_time);
     cells[0] = qres_buffer_view(&order->fields);
-    RETURN_IF_ERROR(
-        line_input_to_utf8(lines, &cells[1], &lines->input.converted));
     result = device_message_from_csv(prepare_parser(lines), &message, cells,
                                      &series, &fault);
     if (result == QRES_OK) {

@@ -38,7 +38,7 @@ static int put_names(struct lines *lines, struct qres_cell names,
         RETURN_IF_ERROR(csv_output_next(&lines->head, first + i == 0,
                                         csv_output_name, name));
     }
-    return QRES_OK;
+    return line_input_to_utf8(lines, &lines->head);
 }
 
 static int apply_reading(struct lines *lines, struct table_reading reading) {

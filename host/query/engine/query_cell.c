@@ -49,9 +49,13 @@ enum stored_type query_cell_classify(const struct stored_format *format,
                                      char literal[QRES_SHAPE_CELL_MAX]) {
     const struct qres_meaning *meaning = &format->meaning;
     bool is_string = cell_has_quotes(text);
+    /* Among words, NA may be a region. */
+    bool keeps_markers = meaning->kind == QRES_MEANING_TEXT &&
+                         !meaning->mixed && !format->quotes_strings;
     struct qres_cell bare;
 
-    if (text.size == 0 || qres_meaning_is_null(meaning, text)) {
+    if (text.size == 0 ||
+        (!keeps_markers && qres_meaning_is_null(meaning, text))) {
         return STORED_NULL;
     }
     if (is_string && meaning->kind == QRES_MEANING_TEXT &&

@@ -154,19 +154,8 @@ struct query_instant query_clock_place(const struct query_clock *clock,
 
 void query_clock_follow(struct query_clock *clock,
                         const struct qres_moment *moment) {
-    struct row_course *course = &clock->course;
-
-    if (clock->zone == NULL) {
-        clock->previous = query_clock_place(clock, moment, 0);
-        return;
-    }
-    if (course->utc_ns != clock->previous.utc_ns) {
-        *course = (struct row_course){.utc_ns = clock->previous.utc_ns,
-                                      .clock_ns = clock->previous.clock_ns};
-    }
-    clock->previous =
-        query_clock_place(clock, moment, row_course_expect(course, moment));
-    row_course_add(course, moment, clock->previous.utc_ns);
+    clock->previous = query_clock_place(
+        clock, moment, series_seconds(clock->previous.utc_ns) + ROW_ONWARD_S);
 }
 
 bool query_clock_advance(struct query_clock *clock, struct qres_cell cell) {

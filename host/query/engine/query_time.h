@@ -10,7 +10,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "row_time.h"
 #include "text_time.h"
 
 struct fault;
@@ -35,7 +34,6 @@ struct query_clock {
     const struct time_zone *zone; /* of timestamps without one; NULL: UTC */
     int64_t day_s; /* of the file; it decides between 03/04 and 04/03 */
     struct query_instant previous;
-    struct row_course course; /* up to that, unless a reader has replaced it */
     char format[QRES_MOMENT_FORMAT_SIZE]; /* that was used last, or "" */
     /* The last ISO 8601 timestamp: the next one rarely differs in the hour. */
     uint8_t text[QRES_MOMENT_TEXT_SIZE];

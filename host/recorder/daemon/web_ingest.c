@@ -141,7 +141,7 @@ static void refuse(struct web_write *write, unsigned status, const char *code,
 }
 
 static void acknowledge(struct web_write *write, bool is_safe) {
-    char text[128];
+    char text[sizeof write->rejection.reason + 128];
 
     http_wait(write->exchange, &(struct http_worker){0});
     if (write->is_post) {

@@ -17,11 +17,9 @@
 #define DIALECT_MAGIC "QRESDIA\n"
 #define DAY_S         86400
 
-static const char *stream_file(const struct source *source, const char *name) {
-    const struct stream_config *config = &source->stream.config;
-
-    return STATE_PATH("%s/archive/%s/%s", config->state, config->name, name);
-}
+#define STREAM_FILE(source, file)                                              \
+    STATE_PATH("%s/archive/%s/" file, (source)->stream.config.state,           \
+               (source)->stream.config.name)
 
 /* "local" may mean another zone to the user or machine that runs a query. */
 static const char *resolve_name(const char *name, char target[PATH_MAX]) {
@@ -81,10 +79,10 @@ static void apply_line(struct source_time *time, const char *line) {
 /* Returns whether the stream has the file. Without it, the rows decide again. */
 static bool load_dialect(struct source *source) {
     struct qres_buffer text = {0};
-    bool exists = access(stream_file(source, "dialect"), F_OK) == 0;
+    bool exists = access(STREAM_FILE(source, "dialect"), F_OK) == 0;
 
     if (exists &&
-        checked_file_read(stream_file(source, "dialect"), DIALECT_MAGIC, &text,
+        checked_file_read(STREAM_FILE(source, "dialect"), DIALECT_MAGIC, &text,
                           &(struct fault){0}) == QRES_OK &&
         qres_buffer_put(&text, "", 1) == QRES_OK) {
         char *rest = NULL;
@@ -143,7 +141,7 @@ int source_dialect_open(struct source *source) {
 
 static int save_zone(const struct source *source, struct fault *fault) {
     const struct source_time *time = &source->time;
-    const char *path = stream_file(source, "time-zone");
+    const char *path = STREAM_FILE(source, "time-zone");
     struct qres_buffer old = {0};
     char line[PATH_MAX + 1];
     char target[PATH_MAX];
@@ -193,7 +191,7 @@ static int save_dialect(const struct source *source, struct fault *fault) {
     struct qres_buffer text = {0};
 
     if (fault_code(fault, print_dialect(&source->time, &text)) == QRES_OK) {
-        (void)checked_file_write(stream_file(source, "dialect"), DIALECT_MAGIC,
+        (void)checked_file_write(STREAM_FILE(source, "dialect"), DIALECT_MAGIC,
                                  qres_buffer_view(&text), fault);
     }
     qres_buffer_free(&text);

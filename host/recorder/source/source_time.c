@@ -208,7 +208,6 @@ void source_time_update(struct source *source) {
     if (!source->time.is_saved) {
         source_dialect_save(source);
     }
-    }
     if (source->options.time != NULL && !source->time.has_checked_field) {
         check_field(source);
     }

@@ -42,9 +42,12 @@ static int on_parsed(void *context, bool is_text, struct qres_cell header,
     if (is_text) {
         return stream_put_row(&source->stream, content, &row);
     }
-    row.has_own_time = source->part != NULL
-                           ? source->lines.has_time
-                           : lines_time(&source->lines, cells, &row.time_s);
+    row.has_own_time = source->lines.has_time;
+    if (source->part == NULL) {
+        RETURN_IF_ERROR(
+            lines_time(&source->lines, &cells, &row.has_own_time, &row.time_s));
+        row.cells = cells;
+    }
     if (!row.has_own_time || source->lines.order.lacks_time) {
         source_time_note_arrival(source);
     }
