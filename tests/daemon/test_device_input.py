@@ -151,13 +151,14 @@ def date_order_follows_from_the_rows(node):
     assert day_files(node, "live") == {time.strftime("%Y-%m-%d.qres", today)}
 
 
-def ambiguous_dates_are_logged_or_configured(node):
-    record(node, hourly("06/02/2005"))
-    assert "'06/02/2005 00:00' is ambiguous and is read as dmy" in node.said, node.said
+def ambiguous_dates_are_refused_or_configured(node):
+    assert node.record(hourly("06/02/2005")) == 3
+    assert "'06/02/2005 00:00' is unknown; set date-order" in node.said, node.said
+    assert len(texts(node)) == 24
     record(node, hourly("06/02/2005"), "--date-order", "y=mdy", stream="y")
     assert rows_of_day(node, "y", "2005-06-02", "2005-06-03") == 24
     record(node, hourly("13/06/2005", "06/14/2005"), stream="z")
-    assert "from '06/14/2005 00:00' on, dates are read as mdy" in node.said, node.said
+    assert rows_of_day(node, "z", "2005-06-13", "2005-06-15") == 48
 
 
 def first_row_may_lack_its_timestamp(node):
@@ -459,7 +460,7 @@ CASES = (
     stopped_clock_yields_the_time_of_arrival,
     each_timestamp_has_its_own_format,
     date_order_follows_from_the_rows,
-    ambiguous_dates_are_logged_or_configured,
+    ambiguous_dates_are_refused_or_configured,
     first_row_may_lack_its_timestamp,
     zero_bytes_are_skipped,
     zero_bytes_may_end_the_header_row,

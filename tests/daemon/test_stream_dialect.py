@@ -113,6 +113,14 @@ def numbers(node):
     })
 
 
+def codes_stay_text(node):
+    codes = [f"{i:X}" for i in range(0x3D8, 0x3F0)]
+    text = table("time,id,c", *(f"{{}},a,{code}" for code in codes))
+    for stream in record_everywhere(node, {"codes": text.encode()})["codes"]:
+        rows = objects(qres("query", "--state", node.state, stream, "--jsonl"))
+        assert [row["c"] for row in rows] == codes, stream
+
+
 def names_and_short_rows(node):
     check_tables(node, {
         "short_first": (table("time,id,a,b", "{},a,1", "{},a,2", "{},a,3,4"),
@@ -241,6 +249,13 @@ def two_readings_are_refused_until_one_is_known(node):
         assert read(node, f"{name}s", "v") == [expected]
 
 
+def a_damaged_timestamp_does_not_change_the_time(node):
+    first = table("id,taken,v", *["a,{},1"] * 39) + "a,2025-06-31,9\n"
+    for text in first, f"id,taken,v\na,{STAMPS[39]},1\n":
+        assert pipe(node, "x", text, "--key=x=id")[0] == 0
+    assert read(node, "x", "v")[:40] == [(each, 1) for each in TIMES]
+
+
 def a_stream_without_a_dialect_keeps_its_points(node):
     """Releases up to 0.7 began their streams without that file."""
     assert pipe(node, "x", table("time;v", "{};0.125"))[0] == 0
@@ -312,6 +327,7 @@ def parts_store_their_dialect(node):
 
 CASES = (
     numbers,
+    codes_stay_text,
     names_and_short_rows,
     encodings,
     a_followed_file_in_utf16_survives_restarts,
@@ -319,6 +335,7 @@ CASES = (
     the_repeated_hour,
     later_rows_decide_the_order_of_dates,
     two_readings_are_refused_until_one_is_known,
+    a_damaged_timestamp_does_not_change_the_time,
     a_stream_without_a_dialect_keeps_its_points,
     the_present_shows_the_zone,
     line_protocol_without_a_precision,

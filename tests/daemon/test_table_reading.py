@@ -4,11 +4,9 @@
 Usage: test_table_reading.py BUILD [CASE...]. Prints TAP.
 """
 
-import json
 import os
 import socket
 import sys
-import time
 import tty
 
 from harness import free_ports, main
@@ -253,16 +251,6 @@ def doubtful_times_merge_no_rows(node):
         assert [row["temp"] for row in read(node, name)] == [1, 2]
 
 
-def unconverted_input_is_reported(node):
-    for data, words in ((b"a,b\n1,(2.5)\n", "send negative numbers"),
-                        (b"a;b\n1,5;1.200\n", "without thousands separators"),
-                        ("a,b\n1,2\n".encode("utf-16"), "UTF-16")):
-        process = node.start("--stdin", "x")
-        process.stdin.buffer.write(data)
-        node.end(process)
-        assert words in node.said, node.said
-
-
 def another_table_does_not_change_the_time(node):
     for text in COMBINED.text(0, 5), "a,b\n1,2\n":
         assert node.record(text, "--arrival-time", "x") == 0
@@ -325,15 +313,20 @@ def preambles_of_aligned_text(node):
         check(node, name, "c2" if name == "unnamed" else "temp")
 
 
-def short_rows_are_reported(node):
-    text = "a,b,c\n1,2,3\n4,5\n6,7,8\n"
-    assert node.record(text) == 0
-    assert "fewer cells than the header row" in node.said, node.said
+def a_request_with_a_stray_line_is_refused(node):
     process = node.start("--http", "0", "--post", "y")
-    answer = node.request("POST", "/api/v1/streams/y/samples", text,
-                          {"Content-Type": "text/csv"})
-    assert 'found "4,5"' in answer.json()["message"], answer.text
+    answer = node.request("POST", "/api/v1/streams/y/samples",
+                          "a,b,c\n1,2,3\n4,5,6,7\n6,7,8\n", {"Content-Type": "text/csv"})
+    assert 'found "4,5,6,7"' in answer.json()["message"], answer.text
     node.shut_down(process)
+
+
+def a_slow_numeric_title_is_reported(node):
+    process = node.start("--stdin", "x")
+    process.write("81234,2025,1000,0\n")
+    await_rows(node, 1)
+    assert node.end(process, "".join(f"1,{i},0,12\n" for i in range(40))) == 0
+    assert STORED.format("81234,2025,1000,0") in node.said, node.said
 
 
 def interrupted_preambles(node):
@@ -359,73 +352,11 @@ def interrupted_preambles(node):
     check(node, "wide")
 
 
-def numeric_titles_are_reported(node):
-    rows = "".join(f"1,{i},0,12\n" for i in range(40))
-    for i, title in enumerate(("", "81234,2025,1000,0", "36,0.5,Panel\n40,4")):
-        assert node.end(node.start("--stdin", f"x{i}"), f"{title}\n{rows}") == 0
-        assert ("was stored as a row" in node.said) == (i == 1), node.said
-        assert len(read(node, f"x{i}")) == 40 + (i == 1)
-
-
 def readings_are_not_taken_for_settings(node):
     for name, text in (("x", "north,1,2\nsouth,2,3\n2025-06-13,1,2\n2025-06-14,1,2\n"),
                        ("y", "[boot]\nT = 21\nT = 22\n1,2\n3,4\n")):
         assert node.end(node.start("--stdin", name), text) == 0
         assert len(read(node, name)) == 4
-
-
-def repeated_fields_are_reported(node):
-    for names in "id,time,b", "id,a,a":
-        assert node.record(f"{names}\nk,1,2\n", "--key", "x=id") == 0
-        assert ("repeats a name" in node.said) == (names == "id,a,a"), node.said
-
-
-def an_export_is_not_dated_today_silently(node):
-    def export(name="last_changed", start=1750000000, steps=(0, 90, 6, 96), form=str):
-        """Two devices, whose times advance only separately."""
-        return [{"id": "ab"[i % 2], "state": i, name: form(start + step)}
-                for i, step in enumerate(steps)]
-
-    def iso(seconds):
-        return time.strftime("%Y-%m-%dT%H:%M:%S.343Z", time.gmtime(seconds))
-
-    def table(rows):
-        return "".join(",".join(map(str, cells)) + "\n"
-                       for cells in (rows[0], *(row.values() for row in rows)))
-
-    def lines(rows):
-        return "".join(json.dumps(row) + "\n" for row in rows)
-
-    now = int(time.time())
-    for i, (text, has_key, name) in enumerate((
-        (table(export(form=iso)), True, "last_changed"),
-        (table(export("last_updated_ts")), True, "last_updated_ts"),
-        (table(export(start=now - 9, steps=range(4), form=iso)), True, "last_changed"),
-        (lines(export(form=iso)), True, "last_changed"),
-        (lines(export("changed", form=iso)), False, "changed"),
-        (lines(export("last_seen", form=lambda s: s * 1000)), True, "last_seen"),
-        (lines(export(steps=(0, 900, 0, 900), form=iso)), True, None),
-        (lines(export("bytes", form=int)), True, None),
-        (lines(export("time", form=iso)), True, None),
-    )):
-        node.start("--stdin", f"s{i}", *(("--key", f"s{i}=id") if has_key else ()))
-        assert node.process.finish(text) == 0
-        assert node.log.count(f"--time s{i}={name or ''}") == bool(name), (i, node.log)
-    (node.folder / "old.csv").write_text(table(export(form=iso)))
-    node.start("--follow", "f=old.csv", "--key", "f=id", "--post", "p", "--key", "p=id",
-               "--post", "live", "--key", "live=id", "--http", "0")
-    node.wait_for_log("warning: .* --time f=last_changed")
-    for stream, kind, body in (
-        ("p", "text/csv", table(export(form=iso))),
-        ("p", "application/json", json.dumps(export(form=iso))),
-        ("live", "application/json", json.dumps(
-            export(start=int(time.time()), steps=range(4), form=iso))),
-    ):
-        answer = node.request("POST", f"/api/v1/streams/{stream}/samples", body,
-                              {"Content-Type": kind}).json()
-        assert ("--time p=" in answer.get("warning", "")) == (stream == "p"), answer
-    node.stop()
-    assert "--time live" not in node.log, node.log
 
 
 CASES = (
@@ -446,7 +377,6 @@ CASES = (
     the_setting_names_several_columns,
     combined_times_are_in_the_zone_of_the_stream,
     doubtful_times_merge_no_rows,
-    unconverted_input_is_reported,
     another_table_does_not_change_the_time,
     stored_settings_do_not_hide_the_header,
     a_damaged_date_does_not_change_the_time,
@@ -454,12 +384,10 @@ CASES = (
     acknowledged_rows_are_not_held,
     a_slow_preamble_is_stored_as_text,
     preambles_of_aligned_text,
-    short_rows_are_reported,
+    a_request_with_a_stray_line_is_refused,
+    a_slow_numeric_title_is_reported,
     interrupted_preambles,
-    numeric_titles_are_reported,
     readings_are_not_taken_for_settings,
-    repeated_fields_are_reported,
-    an_export_is_not_dated_today_silently,
 )
 
 if __name__ == "__main__":

@@ -290,6 +290,13 @@ static int list_field_names(struct lines *lines, struct qres_buffer *room,
     return QRES_OK;
 }
 
+/* Releases up to 0.7 kept a leading timestamp of any other name as a field. */
+static bool is_time_stored(const struct lines *lines, struct qres_cell name) {
+    return lines_has_key(lines) && lines->leads_with_time &&
+           lines->order.combined.count == 0 && !row_time_names_row(name) &&
+           lines_names_include(lines_stored_names(lines), name);
+}
+
 int column_order_name_fields(struct lines *lines) {
     struct column_order *order = &lines->order;
     struct qres_buffer room = {0};
@@ -301,18 +308,9 @@ int column_order_name_fields(struct lines *lines) {
         return QRES_OK;
     }
     result = list_field_names(lines, &room, &all, &taken);
-    if (result == QRES_OK) {
-        struct qres_cell stored = lines->recall != NULL && lines_has_key(lines)
-                                      ? lines->recall(lines->context)
-                                      : qres_cell_of("");
-        struct qres_cell time;
-
-        (void)qres_row_next_cell(&stored, ',', &time);
-        order->stores_time =
-            lines_names_include(stored, name_table_at(&taken, 0));
-    } else {
-        order->fields.size = 0;
-    }
+    order->fields.size = result == QRES_OK ? order->fields.size : 0;
+    order->stores_time =
+        result == QRES_OK && is_time_stored(lines, name_table_at(&taken, 0));
     qres_buffer_free(&room);
     name_table_free(&all);
     name_table_free(&taken);

@@ -114,8 +114,10 @@ static bool is_excluded(const struct table_sample *sample, size_t column) {
     char format[QRES_MOMENT_FORMAT_SIZE];
     bool is_timestamp = row_time_parse(cell, format);
 
-    if (is_stored_column(sample, column)) {
-        return is_timestamp || sample->excludes_stored;
+    if (is_stored_column(sample, column) &&
+        (is_timestamp || sample->excludes_stored ||
+         row_time_names_event(name))) {
+        return true;
     }
     return !was_row_time(sample, column) && !column_varies(sample, column) &&
            (row_time_names_event(name) ||
@@ -374,6 +376,17 @@ static bool recall_reading(struct table_sample *sample, struct qres_cell saved,
     return false;
 }
 
+/*
+ * The fields of series rows do not show their time source: a damaged timestamp
+ * remains a field, as all do in a stream that uses the time of arrival.
+ */
+static bool must_be_saved(const struct table_sample *sample,
+                          const struct time_key *key) {
+    return qres_moment_is_extended(key->format) ||
+           (lines_has_key(sample->lines) &&
+            sample->lines->options->time == NULL);
+}
+
 /* The first rows of a later run or request may be too few to show a reading. */
 static int recall_or_search(struct table_sample *sample, const char *setting,
                             struct time_key *key) {
@@ -402,7 +415,7 @@ static int recall_or_search(struct table_sample *sample, const char *setting,
          time_key_same_columns(key, &kept))) {
         *key = kept;
     } else if (result == QRES_OK && path != NULL && key->count != 0 &&
-               qres_moment_is_extended(key->format)) {
+               must_be_saved(sample, key)) {
         result = save_reading(sample, key, qres_buffer_view(&saved));
     }
     qres_buffer_free(&saved);

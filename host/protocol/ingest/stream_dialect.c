@@ -165,7 +165,10 @@ uint8_t stream_dialect_weigh(struct stream_dialect *dialect,
     }
     orders = narrow(orders, 1u << dialect->date_order);
     orders = narrow(orders, orders_near(date, now_s / DAY_S, NEAR_DAYS));
-    orders = narrow(orders, orders_near(date, dialect->last_day, NEAR_DAYS));
+    if (dialect->last_day != 0) {
+        orders =
+            narrow(orders, orders_near(date, dialect->last_day, NEAR_DAYS));
+    }
     if (orders != 0 && is_single(orders)) {
         learn_order(dialect, first_order(orders));
     }

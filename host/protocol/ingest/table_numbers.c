@@ -14,6 +14,7 @@
 #include "protocol_ingest_private.h"
 
 #define TYPED_ROWS  256  /* that decide the types */
+#define CODES_MIN   8    /* cells, and one for so many numbers */
 #define SAMPLE_ROWS 2048 /* that are examined at once */
 
 struct table_numbers {
@@ -232,6 +233,27 @@ int table_numbers_put(struct lines *lines, struct qres_cell row, size_t column,
 
 /* ---- typed values -------------------------------------------------------- */
 
+/*
+ * Whether cells that resemble numbers are text, such as 3E8 among 21A.
+ * A few error codes at the start must not hide the readings that follow.
+ */
+static bool has_codes(const struct qres_meaning *meaning,
+                      const struct qres_meaning_counts *counts) {
+    const uint64_t *count = counts->count;
+    uint64_t codes =
+        count[COUNT_OTHER] + count[COUNT_WORD] + count[COUNT_LOOSE];
+
+    if (meaning->kind != QRES_MEANING_TEXT || meaning->is_vacant) {
+        return false;
+    }
+    if (meaning->is_padded || meaning->mixed) {
+        return meaning->is_padded;
+    }
+    return count[COUNT_LABEL] != 0 ||
+           (codes >= CODES_MIN && count[COUNT_NUMBER] != 0 &&
+            codes > count[COUNT_NUMBER] / CODES_MIN);
+}
+
 struct series_value table_numbers_value(const struct lines *lines,
                                         size_t column, struct qres_cell text) {
     const struct table_numbers *numbers = lines->numbers;
@@ -251,14 +273,13 @@ struct series_value table_numbers_value(const struct lines *lines,
                    ? device_message_value(qres_cell_of(digits))
                    : value;
     }
-    if (meaning.kind != QRES_MEANING_TEXT || meaning.is_vacant ||
-        (meaning.mixed && !meaning.is_padded)) {
-        return value;
+    if (value.type == SERIES_NULL) { /* NA may be a region */
+        return meaning.kind == QRES_MEANING_TEXT && !meaning.mixed &&
+                       !meaning.is_vacant &&
+                       !has_counted(lines, column, COUNT_NUMBER)
+                   ? string
+                   : value;
     }
-    /* A few codes at the start must not hide the readings that follow. */
-    return meaning.is_padded || !has_counted(lines, column, COUNT_NUMBER) ||
-                   qres_meaning_counts_are_settled(
-                       &numbers->meanings.counts[column])
-               ? string
-               : value;
+    return has_codes(&meaning, &numbers->meanings.counts[column]) ? string
+                                                                  : value;
 }
