@@ -129,6 +129,8 @@ def names_and_short_rows(node):
                         {"a": [1, 3, 5, 7], "b": [2, None, None, 8]}),
         "repeated": (table("time,id,t,t,t_2", "{},a,1,2,3"),
                      {"t": [1], "t_3": [2], "t_2": [3]}),
+        "footers": (table("time,id,t", "{},a,1", "{},a,2") + ",,\nTotal,,3\n(2 rows)\n",
+                    {"t": [1, 2]}),
         "unnamed": (table("time,id,,t", "{},a,1,2"), {"c2": [1], "t": [2]}),
     })
 

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "column_role.h"
+#include "number_text.h"
 #include "protocol_ingest_private.h"
 #include "state_file.h"
 #include "time_sample.h"
@@ -559,6 +560,9 @@ int column_time_check_date(struct lines *lines, struct qres_cell row) {
     position = order->combined.count != 0 ? order->combined.columns[0]
                                           : order->positions.items[0];
     cell = cell_at(lines, row, position);
+    if (!qres_cell_has_digit(cell) && lines_is_footer(lines, row)) {
+        return QRES_E_END;
+    }
     if (stream_dialect_needs_survey(dialect, cell)) {
         struct qres_buffer table = {0};
         int result = list_dates(lines, row, position, &table);

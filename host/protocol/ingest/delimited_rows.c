@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "protocol_ingest_private.h"
+#include "table_layout.h"
 #include "text_csv.h"
 
 bool delimited_fits(struct qres_cell line, uint8_t separator, size_t columns) {
@@ -114,6 +115,14 @@ bool delimited_next(const struct lines *lines, struct qres_cell *ahead,
     return false;
 }
 
+bool lines_is_footer(const struct lines *lines, struct qres_cell line) {
+    const struct qres_dialect dialect = {.columns = (uint32_t)lines->columns,
+                                         .separator = lines->separator,
+                                         .leads_with_value = true};
+
+    return lines->order.has_time && qres_line_is_footer(&dialect, line);
+}
+
 /* ---- rows ---------------------------------------------------------------- */
 
 /*
@@ -153,6 +162,9 @@ int delimited_put_row(struct lines *lines, struct qres_cell line,
     }
     if (result == QRES_OK) {
         result = write_cells(lines, line, time);
+    }
+    if (result == QRES_E_END) {
+        return lines_keep_text(lines, line, time);
     }
     if (result == QRES_E_DATA) {
         return lines_refuse(lines, line, time);

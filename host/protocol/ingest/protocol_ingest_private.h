@@ -288,7 +288,10 @@ int column_time_choose(struct lines *lines, struct qres_cell row,
                        size_t evident, struct time_key *key);
 /* The name of the column for a combined timestamp. */
 const char *column_time_name(const struct lines *lines);
-/* Returns QRES_E_DATA unless lines_accepts_date() accepts that of the row. */
+/*
+ * Returns QRES_E_END if a line is a footer without a timestamp, and QRES_E_DATA
+ * unless lines_accepts_date() accepts its date.
+ */
 int column_time_check_date(struct lines *lines, struct qres_cell row);
 /* Combines the timestamp of the row in order.cells; it may be empty. */
 int column_time_combine(struct lines *lines, struct qres_cell *time);

@@ -150,6 +150,9 @@ static int on_table_row(void *context, bool is_text, struct qres_cell header,
         struct qres_cell arrival;
 
         (void)qres_row_next_cell(&cells, ',', &arrival);
+        if (lines_is_footer(&reading->lines, cells)) {
+            return QRES_OK;
+        }
         reading->has_preamble |= !reading->lines.is_below_names;
         return reading->lines.is_below_names || reading->row_count == 0
                    ? QRES_OK

@@ -297,6 +297,14 @@ enum qres_extra qres_extra_classify(const struct qres_dialect *dialect,
                : QRES_EXTRA_NONE;
 }
 
+bool qres_line_is_footer(const struct qres_dialect *dialect,
+                         struct qres_cell line) {
+    enum qres_extra kind = qres_extra_classify(dialect, line);
+
+    return kind == QRES_EXTRA_RULE || kind == QRES_EXTRA_TOTAL ||
+           kind == QRES_EXTRA_FOOTER;
+}
+
 bool qres_line_is_final_footer(const struct qres_dialect *dialect,
                                struct qres_cell line) {
     return dialect->json_depth == 0 &&

@@ -163,6 +163,9 @@ struct qres_layout_tracker {
  */
 bool qres_line_is_extra(const struct qres_dialect *dialect,
                         struct qres_cell line);
+/* Whether a line is a separator row, a comment or a footer, by its label. */
+bool qres_line_is_footer(const struct qres_dialect *dialect,
+                         struct qres_cell line);
 /* Whether a stored malformed row is a footer only because it ended its text. */
 bool qres_line_is_final_footer(const struct qres_dialect *dialect,
                                struct qres_cell line);
