@@ -41,7 +41,7 @@ struct series_cursor {
     struct series_row last;            /* the head of its last row */
     ARRAY(struct series_value) values; /* of a logged row */
 
-    /* Whether readings merge depends on the fields that are not selected too. */
+    /* Whether readings merge also depends on fields that are not selected. */
     bool has_readings;
     struct name_table all_fields;     /* the selected ones come first */
     ARRAY(struct run_column) columns; /* the selected ones of a row group */
