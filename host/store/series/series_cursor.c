@@ -684,30 +684,35 @@ static int read_same_time(struct series_cursor *cursor, int64_t time_ns) {
     return QRES_OK;
 }
 
-/* Moves those to the builder. Returns QRES_E_SPACE if that is full. */
+static int build_same_time_row(struct series_cursor *cursor,
+                               const struct same_time_row *row) {
+    if (run_builder_is_full(&cursor->builder)) {
+        return QRES_E_SPACE;
+    }
+    run_builder_add(&cursor->builder, &row->head);
+    cursor->last = row->head;
+    for (size_t i = 0; i < row->values.count; i++) {
+        const struct same_time_value *stored = &row->values.items[i];
+        const struct series_value value =
+            same_time_value(&cursor->same, stored);
+
+        if (stored->is_returned &&
+            stored->field < cursor->selection.fields->count) {
+            RETURN_IF_ERROR(
+                run_builder_set(&cursor->builder, stored->field, &value));
+        }
+    }
+    return QRES_OK;
+}
+
+/* Moves `same` to the builder. Returns QRES_E_SPACE if that is full. */
 static int build_same_time(struct series_cursor *cursor) {
     for (; cursor->next_same < cursor->same.count; cursor->next_same++) {
         const struct same_time_row *row =
             &cursor->same.rows.items[cursor->next_same];
 
-        if (row->is_removed) {
-            continue;
-        }
-        if (run_builder_is_full(&cursor->builder)) {
-            return QRES_E_SPACE;
-        }
-        run_builder_add(&cursor->builder, &row->head);
-        cursor->last = row->head;
-        for (size_t i = 0; i < row->values.count; i++) {
-            const struct same_time_value *stored = &row->values.items[i];
-            const struct series_value value =
-                same_time_value(&cursor->same, stored);
-
-            if (stored->is_returned &&
-                stored->field < cursor->selection.fields->count) {
-                RETURN_IF_ERROR(
-                    run_builder_set(&cursor->builder, stored->field, &value));
-            }
+        if (!row->is_removed) {
+            RETURN_IF_ERROR(build_same_time_row(cursor, row));
         }
     }
     return QRES_OK;
@@ -777,16 +782,17 @@ static int take_direct_run(struct series_cursor *cursor,
     run->key = cursor->key.text;
     run->first = source->row;
     run->end = source->row = end;
-    if (source->group.fields != cursor->selection.fields) {
-        cursor->columns.count = 0;
-        for (size_t i = 0; i < run->column_count; i++) {
-            if (run->columns[i].field < cursor->selection.fields->count) {
-                RETURN_IF_ERROR(ARRAY_PUSH(&cursor->columns, run->columns[i]));
-            }
-        }
-        run->columns = cursor->columns.items;
-        run->column_count = cursor->columns.count;
+    if (source->group.fields == cursor->selection.fields) {
+        return QRES_OK;
     }
+    cursor->columns.count = 0;
+    for (size_t i = 0; i < run->column_count; i++) {
+        if (run->columns[i].field < cursor->selection.fields->count) {
+            RETURN_IF_ERROR(ARRAY_PUSH(&cursor->columns, run->columns[i]));
+        }
+    }
+    run->columns = cursor->columns.items;
+    run->column_count = cursor->columns.count;
     return QRES_OK;
 }
 
