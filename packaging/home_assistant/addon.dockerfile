@@ -8,8 +8,9 @@ RUN apt-get update \
     && apt-get install -y --no-install-recommends jq nginx \
     && rm -rf /var/lib/apt/lists/*
 COPY packaging/home_assistant/ingress.conf /usr/local/etc/
-COPY packaging/home_assistant/addon-start /usr/local/bin/
-RUN chmod 755 /usr/local/bin/addon-start && chmod 644 /usr/local/etc/ingress.conf
+COPY packaging/home_assistant/addon-* /usr/local/bin/
+RUN chmod 755 /usr/local/bin/addon-* && chmod 644 /usr/local/etc/ingress.conf
+ENV QRES_STATE=/data/state.live
 HEALTHCHECK --timeout=15s --start-period=5m CMD ["sh", "-c", \
     "qresd-health && curl -fsS --unix-socket /run/ingress/health localhost || exit 1"]
 ENTRYPOINT ["tini", "--", "addon-start"]

@@ -293,6 +293,37 @@ def an_unavailable_freezer_is_reported_and_recovers(site):
     home.expect(7, "Reporting again: Kühltruhe is -18 °C")
 
 
+def a_backup_in_the_middle_costs_no_reading(site):
+    """The add-on's `backup_pre` command, without a Supervisor."""
+    recorder = site.home.recorder
+    copy, restored = recorder.folder / "backup", Node(recorder.folder / "restored")
+
+    def report(values):
+        for value in values:
+            site.call("/api/states/sensor.tank", {
+                "state": value, "attributes": {"unit_of_measurement": "hL"}})
+
+    def await_rows(count):
+        site.until(lambda: "hL" in str(recorder.status()["streams"])
+                   and len(stored(recorder, "hL")) >= count, "the rows")
+
+    report(range(5))
+    await_rows(5)
+    with subprocess.Popen([BUILD / "qres", "backup", "--quiet", "--force", "--state",
+                           recorder.state, copy]) as backup:
+        report(range(5, 15))
+        site.until(lambda: backup.poll() is not None, "the backup")
+    expect(backup.returncode, 0)
+    report(range(15, 20))
+    await_rows(20)
+    expect(column(recorder, "hL", "tank", "value"), list(range(20)))
+    restored.folder.mkdir(exist_ok=True)
+    subprocess.run([BUILD / "qres", "restore", "--quiet", "--state", restored.state,
+                    copy], check=True)
+    saved = column(restored, "hL", "tank", "value")
+    expect(saved, list(range(max(len(saved), 5))))
+
+
 def its_database_joins_the_live_series_once(site):
     site.stop()
     site.home.recorder.stop()
@@ -326,6 +357,7 @@ CASES = [
     both_routes_write_every_entity,
     an_entity_that_failed_during_the_start_is_reported,
     a_moving_shutter_raises_no_alert,
+    a_backup_in_the_middle_costs_no_reading,
     an_unavailable_freezer_is_reported_and_recovers,
     its_database_joins_the_live_series_once,
 ]

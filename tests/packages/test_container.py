@@ -137,6 +137,26 @@ class Engine:
             self.send(signal.SIGKILL)
             self.process.finish()
 
+    def back_up(self) -> Path:
+        """As the Supervisor does, in `App.backup` of supervisor/apps/app.py."""
+        assert self.config["backup"] == "hot"
+        if self.process.poll() is None:
+            run(*self.image.command(self.config["backup_pre"]))
+
+        def excluded(folder: str, names: list[str]) -> list[str]:
+            seen = "/data/apps/data/local_qres" / Path(folder).relative_to(self.data)
+            return [name for name in names for pattern in self.config["backup_exclude"]
+                    if (seen / name).match(pattern)]
+
+        target = Path(tempfile.mkdtemp(dir=self.folder)) / "data"
+        return shutil.copytree(self.data, target, ignore=excluded)
+
+    def restore(self, backup: Path) -> None:
+        shutil.rmtree(self.data)
+        shutil.copytree(backup, self.data)
+        self.create_addon()
+        self.start()
+
     def make_certificate(self, key: str = "privkey.pem") -> str:
         run(
             *("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes"),
@@ -201,7 +221,7 @@ def repository_names_the_image(engine):
         {"name": "QRES", "url": url},
         engine.config | {"url": url, "image": image},
     ]
-    assert engine.config["backup"] == "cold" and "image" not in engine.config
+    assert "image" not in engine.config
     for name in ("icon.png", "DOCS.md", "CHANGELOG.md", "translations/en.yaml"):
         assert (store / "qres" / name).read_bytes() == (
             engine.context / name
@@ -426,16 +446,51 @@ def addon_applies_options_and_restores(engine):
     for host in ("homeassistant.local", "local-qres.local.hass.io"):
         assert write(TOKEN, Host=host) == 204
     engine.stop()
-    backup = shutil.make_archive(str(engine.folder / "backup"), "tar", engine.data)
-    shutil.rmtree(engine.data)
-    shutil.unpack_archive(backup, engine.data)
-    engine.create_addon()
-    engine.start()
+    engine.restore(engine.back_up())
     assert write(TOKEN, 2) == 204
     engine.kill()
     engine.start()
     assert set(values(TOKEN)) == {1, 2}
     engine.stop()
+
+
+def addon_records_during_a_backup(engine):
+    engine.create_addon()
+    engine.start()
+    recorders = engine.processes("qresd")
+    assert write(TOKEN, 1) == 204
+    engine.back_up()
+    (engine.data / "backup/qres-backup/list").write_text("damaged")
+    engine.back_up()
+    assert write(TOKEN, 2) == 204
+    running = engine.back_up()
+    assert not (running / "state.live").exists()
+    assert write(TOKEN, 3) == 204 and values(TOKEN) == [1, 2, 3]
+    assert recorders.keys() & engine.processes("qresd").keys()
+    engine.stop()
+    stopped = engine.back_up()
+    for backup, expected in (running, [1, 2]), (stopped, [1, 2, 3]):
+        engine.restore(backup)
+        assert values(TOKEN) == expected
+        assert write(TOKEN, 4) == 204
+        later = engine.back_up()
+        engine.stop()
+    engine.restore(later)
+    assert values(TOKEN) == [1, 2, 3, 4]
+    engine.stop()
+
+
+def addon_restarts_a_crashed_recorder(engine):
+    engine.create_addon()
+    engine.start()
+    assert write(TOKEN, 1) == 204
+    engine.send(signal.SIGKILL, "qresd")
+    engine.process.wait_for_log(r"(?s)status 137; restarting.*listening on")
+    assert write(TOKEN, 2) == 204 and values(TOKEN) == [1, 2]
+    engine.send(signal.SIGHUP)
+    engine.process.wait_for_log(r"(?s)reloading.*listening on")
+    engine.stop()
+    assert engine.process.log.count("restarting") == 1, engine.process.log
 
 
 def addon_refuses_invalid_options(engine):
@@ -476,6 +531,8 @@ CASES = [
     *([panel_in_a_browser] if "QRES_WEB" in os.environ else []),
     addon_moves_its_data,
     addon_applies_options_and_restores,
+    addon_records_during_a_backup,
+    addon_restarts_a_crashed_recorder,
     addon_refuses_invalid_options,
     addon_renews_its_certificate,
 ]
