@@ -14,6 +14,7 @@ const STEP = 5 * MINUTE;
 const berlin = (text) => Date.parse(`2025-${text}${text < "10-26T03" ? "+02:00" : "+01:00"}`);
 const [START, END] = [berlin("10-22T09:00"), berlin("11-03T15:00")];
 const TIMES = Array.from({ length: (END - START) / STEP + 1 }, (_, i) => START + i * STEP);
+const HOURS = TIMES.filter((time) => time % HOUR === 0);
 const WEEK = `from=${iso(berlin("10-23T00:00"))}&to=${iso(berlin("10-30T00:00"))}`;
 const FORMULA = '=HYPERLINK("x"),<b>';
 const recorder = new Recorder();
@@ -83,6 +84,9 @@ before(async () => {
     ...[[-20, "2025-10-25T12:00Z"], [-18, "2025-10-26T00:30Z"], [-5, "2025-10-26T01:30Z"], [-20, "2025-10-26T02:30Z"]].map(([value, time]) => probe(value, Date.parse(time))),
     ...[0, 9000, 9000.5, 9001].map((value, i) => `meter,id=new energy=${value} ${(START + i * 40 * MINUTE) / 1000}`),
     ...TIMES.flatMap((time, i) => (i % 3 ? [] : `m³,domain=sensor,entity_id=gas value=${plain(i) / 1000},device_class_str="gas" ${time / 1000}`)),
+    ...HOURS.map((time) => `kWh,domain=sensor,entity_id=tariff value=${used(time - HOUR, time) / 1000},device_class_str="energy" ${time / 1000 - 1}`),
+    ...["tariff", "old"].flatMap((name) => HOURS.map((time) => `kWh,domain=sensor,entity_id=${name} meter_sum=${used(START, time) / 1000} ${time / 1000 - 1}`)),
+    `kWh,domain=sensor,entity_id=old value=77,device_class_str="energy" ${END / 1000 + 600}`,
     `log note="@SUM(A1)" ${Date.parse("2025-10-26T00:30Z") / 1000}`,
   ];
   assert.equal((await fetch(`${recorder.address}write?precision=s`, { method: "POST", body: lines.join("\n") })).status, 204);
@@ -99,6 +103,14 @@ test("counters in Berlin", (t) =>
       assert.deepEqual(await bars(page, "fresh"), DAILY.with(0, used(TIMES[3], berlin("10-23T00:00")) / 1000), "the first level is no consumption");
       await go(page, `${meter("new")}&per=day`);
       assert.deepEqual(await bars(page, "new"), [1]);
+    });
+
+    await t.test("imported sums give the use of a meter that resets hourly, or has no readings", async () => {
+      for (const name of ["tariff", "old"]) {
+        await go(page, `${entity("kWh", name)}&${WEEK}`);
+        const found = await plotted(page, `readings value{domain=sensor,entity_id=${name}}`);
+        assert.deepEqual(found.flatMap(([, value]) => value ?? []), DAILY.slice(1, 8), name);
+      }
     });
 
     await t.test("a gap is spread over its days, which are marked", async () => {

@@ -110,6 +110,9 @@ def make_parser() -> argparse.ArgumentParser:
              "token in $QRES_TOKEN)")
     add("--exclude", metavar="A,B", type=split_names, action="extend", default=[],
         help="skip the entities that match these patterns, such as 'person.*'")
+    add("--all", action="store_true", dest="takes_all",
+        help="also import the entities and attributes that the integration has not "
+             "sent, such as those that it excludes")
     add("-q", "--quiet", action="store_true", help="print only warnings and errors")
     return parser
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import json
 import os
+import re
 import shutil
 import sqlite3
 import tempfile
@@ -14,7 +15,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from .errors import DataError
+from .errors import DataError, UsageError
 
 # From 38, entity IDs are in states_meta and all times are numbers. The migrations up
 # to 53 change no column that is read here, except has_mean, which is avoided.
@@ -53,6 +54,11 @@ def parse_attributes(text: str | None) -> dict[str, Any]:
 class Database:
     def __init__(self, path: str, stack: ExitStack,
                  warn: Callable[[str], None]) -> None:
+        # The URL itself may contain a password.
+        if url := re.match(r"([a-z][a-z0-9+]+)://", path):
+            raise UsageError(
+                f"{url[1]}://...: expected the SQLite file home-assistant_v2.db, not a "
+                "URL; the history in MariaDB, MySQL or PostgreSQL cannot be imported")
         file = Path(path).resolve()
         with open(path, "rb") as start:
             if start.read(16) != b"SQLite format 3\0":
@@ -126,8 +132,11 @@ class Database:
         return list(found.values())
 
     def count_rows(self) -> int:
-        return sum(self.read(f"SELECT count(*) FROM {table}")[0][0]
-                   for table in ("states", "statistics"))
+        """A meter's hour counts twice, for its reading and its sum."""
+        meters = ("statistics WHERE metadata_id IN "
+                  "(SELECT id FROM statistics_meta WHERE has_sum)")
+        return sum(self.read(f"SELECT count(*) FROM {rows}")[0][0]
+                   for rows in ("states", "statistics", meters))
 
     def oldest_state(self, entity: Entity) -> float | None:
         """The time of the oldest state that has a value."""
@@ -166,5 +175,13 @@ class Database:
         # A meter's `state` is its reading, and continues in the live series. The
         # `state` of an external statistic is optional and has no fixed meaning.
         total = "sum" if ":" in entity.name else "state"
+        if entity.has_sum and entity.states_id is None and not self.read(
+                "SELECT 1 FROM statistics WHERE metadata_id = ? AND state NOT NULL "
+                "LIMIT 1", entity.statistics_id):
+            total = "sum"
         value = total if entity.has_sum else "mean"
         return self._pages(value, "statistics", "start_ts", "id", entity.statistics_id)
+
+    def sums(self, entity: Entity) -> Iterator[list[Any]]:
+        """The same for a meter's sum, whose change is the use in that hour."""
+        return self._pages("sum", "statistics", "start_ts", "id", entity.statistics_id)

@@ -3,6 +3,9 @@
 It keeps no record of its own. An entity's rows are sent oldest first, and compared with
 the timestamps that the recorder has. A row with the same timestamp is skipped. A stored
 row with any other timestamp is a live one, and the import stops before it.
+
+The integration's filters are not in the database, so only the entities and attributes
+that the recorder already has are known to be permitted.
 """
 
 from __future__ import annotations
@@ -19,9 +22,9 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from fnmatch import fnmatchcase
-from functools import lru_cache
+from functools import lru_cache, partial
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
 from .errors import DataError, SwarmConnectionError, UsageError
@@ -30,6 +33,7 @@ from .home_assistant_rows import (
     UNIT,
     Series,
     Shape,
+    field_names,
     find_conversion,
     find_shapes,
     format_state,
@@ -42,7 +46,8 @@ SECOND = 10**9
 EARLIEST, NEVER = -9 * 10**18, 9 * 10**18
 PAGE_ROWS = 20000
 BODY_SIZE = 1 << 20
-HOURS = "hourly statistics"
+HOURS, SUMS = "hourly statistics", "hourly sums of meters"
+SUM_FIELD = "meter_sum"  # the dashboard computes bars from it
 PRESENT, LIVE = "already in the recorder", "from the time of the recorder's own rows"
 
 
@@ -100,16 +105,34 @@ class Recorder:
         return found
 
     def times(self, series: Series, condition: str) -> list[int]:
-        tags = "".join(
-            f"{quote(key)}::tag = '" + re.sub(r"(['\\])", r"\\\1", value) + "' AND "
-            for key, value in series.tags.items())
         return [row[0] for row in self.rows(
-            'SELECT "value"::field, "state"::field FROM '
-            f"{quote(series.measurement)} WHERE {tags}{condition}")]
+            f'SELECT "value"::field, "state"::field {select(series)}{condition}')]
+
+    def sums(self, series: Series) -> Iterator[list[Any]]:
+        """The time and value of each stored sum."""
+        last = EARLIEST
+        while page := self.rows(f"SELECT {SUM_FIELD}::field {select(series)}"
+                                f"time > {last} LIMIT {PAGE_ROWS}"):
+            yield from page
+            last = page[-1][0]
+
+    def used_fields(self, series: Series) -> set[str]:
+        """The fields that have a value in some row of the series."""
+        return {name[len("count_"):] for table in self.query(
+                    f"SELECT count(*) {select(series)}time > {EARLIEST}")
+                for name, count in zip(table["columns"][1:], table["values"][0][1:])
+                if count}
 
     def last_before(self, all_series: list[Series], end: int) -> int:
         return max((found for series in all_series for found in self.times(
             series, f"time < {end} ORDER BY time DESC LIMIT 1")), default=EARLIEST)
+
+
+def select(series: Series) -> str:
+    """The clauses FROM and WHERE, to which the caller adds a last condition."""
+    return f"FROM {quote(series.measurement)} WHERE " + "".join(
+        f"{quote(key)}::tag = '" + re.sub(r"(['\\])", r"\\\1", value) + "' AND "
+        for key, value in series.tags.items())
 
 
 def is_statestream(fields: set[tuple[str, str]]) -> bool:
@@ -141,6 +164,20 @@ class StoredTimes:
         return self._times[bisect_left(self._times, start)]
 
 
+class Frame(NamedTuple):
+    """The text around the value of an entity's statistics, and its conversion."""
+
+    head: str
+    tail: str
+    conversion: tuple[float, float] | None
+
+    def convert(self, value: float) -> float:
+        if self.conversion is None:
+            return value
+        factor, offset = self.conversion
+        return float(f"{value * factor + offset:.15g}")
+
+
 class Import:
     def __init__(self, source: Database, recorder: Recorder, quiet: bool,
                  say: Callable[[str], None]) -> None:
@@ -150,6 +187,10 @@ class Import:
         self.skipped: Counter[tuple[str, str]] = Counter()
         self.unjoined: dict[str, list[str]] = defaultdict(list)
         self.changed: set[str] = set()
+        self.is_filtered = False
+        self.omitted: dict[str, set[str]] = defaultdict(set)
+        self.again = "again"  # how to repeat the command
+        self._live_fields: dict[str, set[str]] = {}
         self.refused = 0
         self._lines: list[str] = []
         self._size, self._size_max = 0, BODY_SIZE
@@ -180,16 +221,20 @@ class Import:
             self.say("qres: warning: the InfluxDB integration has not written to the "
                      f"database {self.recorder.database}; the history joins its rows "
                      "only if it will use that database and the default measurements "
-                     "and tags")
+                     "and tags; it includes what the integration will exclude")
         for stream in sorted(foreign) if not self.stored else ():
             if self.recorder.rows(f"SHOW TAG VALUES FROM {quote(stream)} WITH KEY = "
                                   "entity_id LIMIT 1"):
                 self.say(f"qres: warning: the history cannot join the stream {stream}, "
                          "and is stored beside it with a measurement for each unit")
 
-    def prepare(self, name: str | None) -> None:
+    def prepare(self, name: str | None, takes_all: bool) -> None:
         settings = self.recorder.get("/api/config", "settings")
         self.choose_database(name, {stream["name"] for stream in settings["streams"]})
+        if not takes_all:
+            self.is_filtered = any(":" not in entity for entity in self.stored)
+            if not self.is_filtered:  # the next run takes these rows for live ones
+                self.again = "again with --all"
         self._size_max = min(BODY_SIZE, settings["max-body"] // 4)  # of characters
         self.write([])  # a token that only reads fails now
         if days := settings["keep-days"]:
@@ -232,13 +277,13 @@ class Import:
                 self.write(lines[:len(lines) // 2])
                 self.write(lines[len(lines) // 2:])
                 return
-            partial = re.fullmatch(r"partial write: point (\d+): (.*) dropped=(\d+)",
-                                   reason, re.DOTALL)
+            point = re.fullmatch(r"partial write: point (\d+): (.*) dropped=(\d+)",
+                                 reason, re.DOTALL)
             if not self.refused:
-                line = lines[int(partial[1]) - 1 if partial else 0]
+                line = lines[int(point[1]) - 1 if point else 0]
                 self.say(f"qres: the recorder refused a row: "
-                         f"{partial[2] if partial else reason}: {line[:100].strip()}")
-            self.refused += int(partial[3]) if partial else len(lines)
+                         f"{point[2] if point else reason}: {line[:100].strip()}")
+            self.refused += int(point[3]) if point else len(lines)
 
     def flush(self) -> None:
         if self._lines:
@@ -270,11 +315,25 @@ class Import:
 
     # ---- one entity ----
 
+    def is_sent(self, entity: Entity, attribute: str) -> bool:
+        """Whether the integration is known to send this attribute."""
+        if not self.is_filtered or ":" in entity.name:
+            return True
+        if entity.name not in self._live_fields:
+            self._live_fields[entity.name] = {
+                name for series in self.stored[entity.name]
+                for name in self.recorder.used_fields(series)}
+        if field_names(attribute) & self._live_fields[entity.name]:
+            return True
+        self.omitted["attributes"].add(attribute)
+        return False
+
     def state_lines(self, entity: Entity, shape: Shape, stored: StoredTimes,
                     start: int) -> Iterator[str]:
         @lru_cache(maxsize=256)
         def frame(attributes: int | None, taken: tuple[str, ...]) -> tuple[str, str]:
-            return shape.format(entity, self.source.attributes(attributes), taken)
+            return shape.format(entity, self.source.attributes(attributes), taken,
+                                partial(self.is_sent, entity))
 
         following = stored.first_from(start)
         previous = None
@@ -299,8 +358,7 @@ class Import:
                     yield f"{head}{fields}{tail}{at}\n"
                 previous = at
 
-    def statistics_frame(self, entity: Entity, shape: Shape
-                         ) -> tuple[str, str, tuple[float, float] | None]:
+    def statistics_frame(self, entity: Entity, shape: Shape) -> Frame:
         unit, target = entity.statistics_unit or "", entity.attributes.get(UNIT) or ""
         conversion = find_conversion(unit, str(target)) if unit != target else None
         attributes = {key: value for key, value in entity.attributes.items()
@@ -315,17 +373,31 @@ class Import:
             self.unjoined["statistics in another unit than the states are in that "
                           "unit's measurement"].append(f"{entity.name} ({unit})")
             attributes[UNIT], shape = unit, shape._replace(naming=UNIT, name="")
-        return *shape.format(entity, attributes, ("value",)), conversion
+        return Frame(*shape.format(entity, attributes, ("value",),
+                                   partial(self.is_sent, entity)), conversion)
 
-    def statistics_lines(self, entity: Entity, shape: Shape, stored: StoredTimes,
+    def sum_lines(self, entity: Entity, frame: Frame) -> Iterator[str]:
+        """All hours, also those with states, whose resets the sum accounts for.
+
+        A correction in Home Assistant changes all later sums, which are then replaced.
+        """
+        stored = {at: value for series in self.stored.get(entity.name, [])
+                  for at, value in self.recorder.sums(series)}
+        for page in self.source.sums(entity):
+            for seconds, _, total in page:
+                at = (int(seconds) + 3599) * SECOND
+                if total is None or not math.isfinite(total):
+                    self.skipped[SUMS, "without a value"] += 1
+                elif (value := frame.convert(total)) == stored.get(at):
+                    self.skipped[SUMS, PRESENT] += 1
+                else:
+                    yield f"{frame.head}{SUM_FIELD}={value!r} {at}\n"
+
+    def statistics_lines(self, entity: Entity, frame: Frame, stored: StoredTimes,
                          end: int, resume: int) -> Iterator[str]:
         """Hours that end by `end`. Those after `resume` follow the stored rows."""
-        head, tail, conversion = self.statistics_frame(entity, shape)
-
         def format_hour(value: float, at: int) -> str:
-            if conversion is not None:
-                value = float(f"{value * conversion[0] + conversion[1]:.15g}")
-            return f"{head}value={value!r}{tail}{at}\n"
+            return f"{frame.head}value={frame.convert(value)!r}{frame.tail}{at}\n"
 
         # A mean holds from the start of its hour, and a meter is read at the end.
         offset = 3599 * SECOND if entity.has_sum else 0
@@ -369,8 +441,11 @@ class Import:
             if stored.first_from(start) > end + SECOND // 1000:
                 resume = self.recorder.last_before(stored.series, start)
         if entity.statistics_id is not None:
+            frame = self.statistics_frame(entity, shape)
             self.send(entity, HOURS,
-                      self.statistics_lines(entity, shape, stored, end, resume))
+                      self.statistics_lines(entity, frame, stored, end, resume))
+            if entity.has_sum:
+                self.send(entity, SUMS, self.sum_lines(entity, frame))
         self.send(entity, "states", self.state_lines(entity, shape, stored, start))
 
     def summarise(self, quiet: bool) -> None:
@@ -379,35 +454,45 @@ class Import:
                      f"states and {self.sent[HOURS]} {HOURS} of "
                      f"{len(self.changed)} entities to the database "
                      f"{self.recorder.database}")
+            if self.sent[SUMS]:
+                self.say(f"also sent {self.sent[SUMS]} {SUMS}")
             for (kind, reason), count in sorted(self.skipped.items()):
                 self.say(f"skipped {count} {kind}: {reason}")
+        for kind, omitted in sorted(self.omitted.items()):
+            self.say(f"qres: omitted the {kind} that the integration has not sent; "
+                     f"--all imports them: {', '.join(sorted(omitted))}")
         for reason, names in self.unjoined.items():
             more = f" and {len(names) - 5} more" * (len(names) > 5)
             self.say(f"qres: warning: {reason}: {', '.join(names[:5])}{more}")
         if self.refused:
             self.say(f"qres: the recorder refused {self.refused} of the rows; remove "
-                     "the cause and run the command again to add them")
+                     f"the cause and run the command {self.again} to add them")
 
 
 def import_history(source: str, url: str, database: str | None, token_file: str | None,
-                   exclude: list[str], quiet: bool, say: Callable[[str], None]
-                   ) -> bool:
+                   exclude: list[str], takes_all: bool, quiet: bool,
+                   say: Callable[[str], None]) -> bool:
     """Returns whether the recorder accepted every row."""
     token_file = token_file or os.environ.get("QRES_TOKEN_FILE")
     recorder = Recorder(url, Path(token_file).read_text("latin-1") if token_file
                         else os.environ.get("QRES_TOKEN") or None)
+    again = "again"
     try:
         with ExitStack() as stack:
             file = Database(source, stack, lambda text: say(f"qres: warning: {text}"))
             job = Import(file, recorder, quiet, say)
             entities = file.entities()
-            job.prepare(database)
+            job.prepare(database, takes_all)
+            again = job.again
             shapes = job.find_shapes(entities)
             # Each checkpoint of the recorder then writes few streams.
             entities.sort(key=lambda e: shapes[e.name].measurement(e, e.attributes))
             for entity in entities:
                 if any(fnmatchcase(entity.name, pattern) for pattern in exclude):
                     job.skipped["entities", "excluded"] += 1
+                elif job.is_filtered and not (entity.name in job.stored
+                                              or ":" in entity.name):
+                    job.omitted["entities"].add(entity.name)
                 else:
                     job.add_entity(entity, shapes[entity.name])
             job.flush()
@@ -416,6 +501,6 @@ def import_history(source: str, url: str, database: str | None, token_file: str 
                         "Assistant is stopped") from None
     except (SwarmConnectionError, TimeoutError) as error:
         raise SwarmConnectionError(
-            f"{error}; running the command again continues the import") from None
+            f"{error}; running the command {again} continues the import") from None
     job.summarise(quiet)
     return not job.refused

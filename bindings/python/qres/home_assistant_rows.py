@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import re
 from collections import Counter
+from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from .home_assistant_database import Entity
@@ -86,15 +87,19 @@ class Shape(NamedTuple):
         return self.name or entity.name, ""
 
     def format(self, entity: Entity, attributes: dict[str, Any],
-               taken: tuple[str, ...]) -> tuple[str, str]:
-        """The text before and after the state's own fields, which are named `taken`."""
+               taken: tuple[str, ...], is_sent: Callable[[str], bool]
+               ) -> tuple[str, str]:
+        """The text before and after the state's own fields, which are named `taken`.
+
+        `is_sent` selects the attributes that become fields.
+        """
         measurement, omitted = self.measurement(entity, attributes)
         tags = entity.tags
         fields: dict[str, str] = {}
         for key, value in attributes.items():
             if key in self.tag_attributes:
                 tags[key] = "" if value is None else one_line(value)
-            elif key != omitted:
+            elif key != omitted and is_sent(key):
                 is_taken = key in fields or key in taken
                 add_attribute(fields, key + "_" * is_taken, value)
         if "time" in fields:
@@ -108,6 +113,12 @@ class Shape(NamedTuple):
                     for key, value in sorted(tags.items()) if value) + " ",
                 "".join(f",{key.translate(NAME_ESCAPES)}={value}"
                         for key, value in sorted(fields.items()) if key) + " ")
+
+
+def field_names(key: str) -> set[str]:
+    """The fields that an attribute can have; `value` and `state` are the state's."""
+    names = {f"{key}_", f"{key}_str", f"{key}__str"}
+    return names if key in ("value", "state") else names | {key}
 
 
 def add_attribute(fields: dict[str, str], key: str, value: Any) -> None:

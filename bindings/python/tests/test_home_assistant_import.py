@@ -56,7 +56,8 @@ class Site(Recorder):
             for table in result.get("series", [])}
 
     def values(self, series="°C,sensor,freezer", database="home_assistant"):
-        return [(at, row["value"]) for at, row in self.rows(database)[series]]
+        return [(at, row["value"]) for at, row in self.rows(database)[series]
+                if "value" in row]
 
     def add_freezer(self, hours):
         """A state 10 minutes into each hour, whose value is that hour."""
@@ -133,6 +134,53 @@ def statistics_precede_the_states(site):
     assert "sensor.wind (km/h)" in log and "live series: grid:import" in log, log
     assert "skipped 1 hourly statistics: without a value" in log, log
     assert "imported 0 states and 0 hourly" in site.run()
+
+
+def a_meter_has_its_sum_in_every_hour(site):
+    hours = range(-20, 3)
+    for name in "hourly", "old":
+        site.home.add_states(f"sensor.{name}", [(T, 2)], unit_of_measurement="kWh")
+        site.home.add_statistics(f"sensor.{name}", "Wh",
+                                 [(T + 3600 * h, 0) for h in hours], True)
+    site.home.run("UPDATE statistics SET sum = (start_ts - ?) / 3.6, "
+                  "state = CASE metadata_id WHEN 1 THEN 1000 END", T)
+    site.serve()
+
+    def sums(name):
+        return [(at, row["meter_sum"]) for at, row in site.rows()[f"kWh,sensor,{name}"]
+                if "meter_sum" in row]
+
+    assert "also sent 46 hourly sums" in site.run()
+    assert sums("hourly") == sums("old") == [(3600 * h + 3599, h) for h in hours]
+    assert site.values("kWh,sensor,hourly")[-2:] == [(-1, 1), (0, 2)]
+    assert site.values("kWh,sensor,old") == [(0, 2)]
+    assert "also sent" not in site.run()
+    site.home.run("UPDATE statistics SET sum = sum + 5000 WHERE start_ts > ?", T)
+    assert "also sent 4 hourly sums" in site.run()
+    assert [value for _, value in sums("old")][-4:] == [-1, 0, 6, 7]
+
+
+def what_the_integration_withholds_is_omitted(site):
+    site.home.add_states("person.ann", [(T, "home")], latitude=1.5)
+    site.home.add_statistics("sensor.weight", "kg", [(T, 70)])
+    site.home.add_statistics("grid:price", "EUR", [(T, 3)])
+    for name in "tv", "radio":
+        site.home.add_states(f"media_player.{name}", [(T, "playing")], title="Film",
+                             volume=3, state="secret")
+    site.serve()
+    head = "state,domain=media_player,entity_id="
+    site.write(f'{head}tv state="playing",volume=4 {T + 60}',
+               f'{head}radio state="playing",title_str="News" {T + 60}',
+               f'{head}radio state="idle" {T + 90}')
+    log = site.run("-q")
+    assert {name: rows[0][1] for name, rows in site.rows().items()} == {
+        "EUR,grid,grid:price": {"value": 3},
+        "state,media_player,tv": {"state": "playing", "volume": 3},
+        "state,media_player,radio": {"state": "playing", "title_str": "Film"}}
+    assert "them: person.ann, sensor.weight\n" in log, log
+    assert "them: state, title, volume\n" in log, log
+    assert "omitted" not in site.run("--all", "--exclude", "person.*")
+    assert site.values("kg,sensor,weight") == [(0, 70)] and len(site.rows()) == 4
 
 
 def later_runs_add_only_what_is_missing(site):
@@ -247,7 +295,7 @@ def the_shape_comes_from_the_live_rows(site):
           "W,sensor,idle": 1}),
     ):
         site.write(*lines, database=name)
-        site.run(*(("--database", name) if name != "override" else ()))
+        site.run("--all", *(("--database", name) if name != "override" else ()))
         rows = site.rows(name)
         assert {key: len(rows[key]) for key in rows} == expected, (name, rows)
         assert "imported 0 states and 0 hourly" in site.run("--database", name)
@@ -304,6 +352,8 @@ def unknown_files_are_refused(site):
     assert "malformed" in site.run(status=4, url=url)
     assert "not an SQLite" in site.run(status=4, url=url, file=__file__)
     assert "No such file" in site.run(status=3, url=url, file=site.folder / "none")
+    log = site.run(status=2, url=url, file="mysql+pymysql://me:secret@db/home")
+    assert "MariaDB" in log and "secret" not in log, log
     assert "import-home-assistant" in site.qres("compress", site.home.path).stderr
 
 
@@ -321,6 +371,7 @@ def refusals_and_retention_are_reported(site):
     with patch.dict(os.environ, QRES_TOKEN="token-0123456789abcdef"):
         log = site.run("-q", status=1)
     assert "max-streams" in log and "refused 1 of the rows" in log, log
+    assert "run the command again with --all" in log, log
     assert "deletes the imported history in 30 days" in log, log
     site.stop()
     site.start("--http", "0", "--post", "x")
@@ -329,7 +380,7 @@ def refusals_and_retention_are_reported(site):
     site.serve()
     site.request("POST", "/query?q=ALTER+RETENTION+POLICY+autogen+ON+home_assistant+"
                  "DURATION+7d")
-    log = site.run()
+    log = site.run("--all")
     assert "imported 1 states" in log and "history in 168h" in log, log
 
 
@@ -347,7 +398,7 @@ def history_raises_no_alert(site):
     site.write(f'°C,domain=sensor,entity_id=freezer value=-19,friendly_name_str="New" '
                f"{now}")
     with patch.object(home_assistant_database, "PAGE_ROWS", 1000):
-        site.run()
+        site.run("--all")
     site.stop()
     names = (site.state / "names").read_text()
     assert "New" in names and "Old removed" in names and "Old freezer" not in names
@@ -368,6 +419,7 @@ def history_raises_no_alert(site):
 
 sys.exit(tap.run([
     rows_have_the_shape_of_the_integration, statistics_precede_the_states,
+    a_meter_has_its_sum_in_every_hour, what_the_integration_withholds_is_omitted,
     later_runs_add_only_what_is_missing, a_live_row_may_be_later_than_its_state,
     statistics_fill_an_outage_but_not_a_rest, a_temperature_difference_has_no_offset,
     interruptions_leave_no_hole, the_shape_comes_from_the_live_rows,

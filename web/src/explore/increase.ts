@@ -15,6 +15,8 @@ export interface Slice {
 
 export interface Meter {
   slices: Slice[];
+  /** Home Assistant's sum at the end of each hour. */
+  sums: Slice[];
   /** See usualRate. */
   usual: number;
   reportsChanges: boolean;
@@ -125,13 +127,25 @@ function stepsOf(meter: Meter): Step[] {
   return steps.sort((a, b) => a.from - b.from || a.to - b.to);
 }
 
+/** The sums state the use, so the steps that are inferred from readings count only before and after them. */
+function withSums(steps: Step[], sums: Slice[]): Step[] {
+  if (sums.length < 2) return steps;
+  const stated = sums.slice(1).map(({ start, max }, i) => ({ from: sums[i]!.start + HOUR, to: start + HOUR, gain: max - sums[i]!.max }));
+  const [start, end] = [stated[0]!.from, stated.at(-1)!.to];
+  const part = (step: Step, from: number, to: number): Step =>
+    to - from === step.to - step.from ? step : { ...step, from, to, gain: step.gain && (step.gain * (to - from)) / (step.to - step.from) };
+  const before = steps.filter(({ from }) => from < start).map((step) => part(step, step.from, Math.min(step.to, start)));
+  const after = steps.filter(({ from, to }) => to > end || from === end).map((step) => part(step, Math.max(step.from, end), step.to));
+  return [...before, ...stated, ...after];
+}
+
 /** A bar per period in which the increase is known. */
 export function increases(meter: Meter, range: Range, per: Period): Curve {
-  const steps = stepsOf(meter);
+  const steps = withSums(stepsOf(meter), meter.sums);
   const end = steps.reduce((latest, { to }) => Math.max(latest, to), -Infinity);
   const [buckets, remarks]: [Bucket[], NonNullable<Curve["remarks"]>] = [[], new Map()];
   // Differences of large readings have rounding errors far above their own last digit.
-  const places = 12 - Math.ceil(Math.log10(meter.slices.reduce((most, { min }) => Math.max(most, min), 1)));
+  const places = 12 - Math.ceil(Math.log10(meter.slices.concat(meter.sums).reduce((most, { min }) => Math.max(most, min), 1)));
   let [first, counted] = [0, 0];
   const start = Math.max(range.from, (steps[0]?.from ?? Infinity) - 32 * DAY);
   if (per === "hour" && Math.min(end, range.to) - start > HOURS_MAX * HOUR) throw new Error("too many bars per hour; choose a shorter range, or bars per day");

@@ -15,6 +15,8 @@ const MARGINS = [DAY, 35 * DAY, 400 * DAY];
 const SLICES_MAX = 200000;
 /** Of each series, so many of the latest ambiguous hours are read by the minute. */
 const REFINED_MAX = 800;
+/** The import of Home Assistant's history writes a meter's sum to this field, in the last second of each hour. */
+export const SUM_FIELD = "meter_sum";
 
 /** Home Assistant's classes identify a counter that is new, or resets too often for the recorder to learn it. */
 function isCounter(series: CurveRequest): boolean {
@@ -95,6 +97,8 @@ async function loadHours(wanted: CurveRequest[], signal: AbortSignal): Promise<S
 async function loadIncreases(wanted: CurveRequest[], signal: AbortSignal): Promise<Curve[]> {
   if (wanted.length === 0) return [];
   const hours = await loadHours(wanted, signal);
+  const summed = wanted.filter((one) => one.hasSums);
+  const sums = await loadHours(summed.map((one) => ({ ...one, field: SUM_FIELD })), signal);
   const rates = hours.map(usualRate);
   // In zones such as India's, days begin within an hour of the rollups.
   const offsets = Object.values(wanted[0]!.range).flatMap((end) => [end, end - 182 * DAY].map((time) => offsetAt(time, zone.name)));
@@ -108,7 +112,7 @@ async function loadIncreases(wanted: CurveRequest[], signal: AbortSignal): Promi
     const heldUntil = reportsChanges && model && !model.is_overdue && !model.is_ended ? recorderNow() : undefined;
     // A daily counter that reports changes is silent for up to a day before its reset, and an inverter for a night.
     const pauseMax = reportsChanges ? 26 * HOUR : Math.min(Math.max(model?.hold_ms ?? Infinity, 2 * HOUR), 18 * HOUR);
-    const meter = { slices, usual: rates[i]!, reportsChanges, heldUntil, pauseMax };
+    const meter = { slices, sums: sums[summed.indexOf(series)] ?? [], usual: rates[i]!, reportsChanges, heldUntil, pauseMax };
     return increases(meter, series.range, series.bars!);
   });
 }

@@ -6,7 +6,7 @@ import { display, isAttribute } from "../display.svelte";
 import { keyOf, nameOf, tagsOf, unescaped } from "../naming";
 import { TIME_AXIS } from "./axis";
 import { identifier, query, request, selection, type Result } from "./influxql";
-import { loadBarsOrCurves } from "./recorder_counters";
+import { loadBarsOrCurves, SUM_FIELD } from "./recorder_counters";
 import { loadAlerts, loadModels } from "./recorder_curves";
 import { concerns, groupBy, unique, unitOf } from "./series";
 import type { Alert, CurveRequest, Download, Limit, Overlay, Prediction, Range, Series, Source } from "./series";
@@ -71,7 +71,11 @@ async function list(signal: AbortSignal): Promise<Series[]> {
 async function curves(wanted: CurveRequest[], signal: AbortSignal) {
   const streams = unique(wanted.map(({ stream }) => stream));
   const types = await query<[string, string]>(streams.map((stream) => `SHOW FIELD KEYS FROM ${identifier(stream)}`), signal);
-  return loadBarsOrCurves(wanted.map((one) => ({ ...one, isText: isText(one.field, types[streams.indexOf(one.stream)]?.[0]?.values ?? []) })), signal);
+  const typed = wanted.map((one) => {
+    const fields = types[streams.indexOf(one.stream)]?.[0]?.values ?? [];
+    return { ...one, isText: isText(one.field, fields), hasSums: one.field === "value" && fields.some(([name]) => name === SUM_FIELD) };
+  });
+  return loadBarsOrCurves(typed, signal);
 }
 
 function limits(series: Series): Limit[] {
@@ -85,7 +89,8 @@ function limits(series: Series): Limit[] {
 async function extent(series: Series[], signal: AbortSignal): Promise<Range | undefined> {
   async function occupied(range: Range, step: number): Promise<Range | undefined> {
     const statements = byStream(series).map(([, own]) => {
-      const counts = fieldsOf(own).map((field) => `count(${identifier(field)})`);
+      const fields = fieldsOf(own).flatMap((field) => (field === "value" ? [field, SUM_FIELD] : field));
+      const counts = fields.map((field) => `count(${identifier(field)})`);
       return `SELECT ${counts.join()} ${selection(own, range)} GROUP BY time(${step}ms) fill(none)`;
     });
     const found = (await query<[number]>(statements, signal)).flat();

@@ -64,6 +64,8 @@ export interface CurveRequest extends Series {
   draw?: Drawing;
   /** The period of its bars, if it is a counter or has `per`. */
   bars?: Period | undefined;
+  /** Whether its stream has sums from Home Assistant's statistics. */
+  hasSums?: boolean;
 }
 
 /** The threshold of a rule. */

@@ -1,0 +1,1 @@
+import{Jn as e}from"./index-ESxhgQI6.js";e();
