@@ -5,6 +5,7 @@ Usage: test_statestream.py BUILD [CASE...]. Prints TAP. The clock is stepped.
 test_home_assistant.py runs the real Home Assistant.
 """
 
+import json
 import sys
 import time
 
@@ -193,15 +194,22 @@ def a_damaged_file_and_an_exemption_end_cleanly(node):
 
 
 def any_state_or_attribute_is_stored(node):
+    structured = {"forecast": [{"datetime": "2099-01-01T00:00:00Z", "temperature": 5}],
+                  "watts": {"2099-01-01T00:00:00Z": 300}, "rgb_color": [255, 10, 0]}
     with open_home(node.folder, NOON) as home:
         home.start()
         home.publish({"sensor.news": ("The bins go out tonight.", {"zones": []})})
         home.publish({"sensor.news": ("7", {"zones": {}})})
+        home.publish({"sensor.news": ("mode a=1", structured)})
         expect(home.recorder.stream_status()["rows_rejected"], 0)
         home.recorder.stop()
     found = {item for row in rows(node, "statestream") for item in row.items()}
     assert found >= {("state", "The bins go out tonight."), ("state", 7),
-                     ("zones", "[]"), ("zones", "{}")}, found
+                     ("zones", "[]"), ("zones", "{}"), ("state", "mode a=1"),
+                     *((k, json.dumps(v)) for k, v in structured.items())}, found
+    expect({name for name, _ in found},
+           {"time", "domain", "entity_id", "state", "zones", *structured})
+    assert not any(value.startswith("2099") for name, value in found if name == "time")
 
 
 def a_row_of_the_influxdb_integration_ends_the_alert(node):

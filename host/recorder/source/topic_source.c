@@ -40,7 +40,7 @@ struct delivery {
     bool has_names; /* the payload names its own fields */
     bool has_lines; /* as line protocol */
     bool has_rows;
-    bool is_entity; /* of Home Assistant */
+    bool is_entity_field; /* a state or attribute of Home Assistant */
     bool is_repeat;
     bool is_lost;
 };
@@ -211,7 +211,7 @@ static int on_row(void *context, const struct series_row *parsed,
     return stream_put_series(&delivery->source->stream, &row, fault);
 }
 
-/* A state can be any sentence, and an attribute an empty list. */
+/* A state can be any sentence, and an attribute any list or object. */
 static int put_as_text(struct delivery *delivery,
                        const struct device_message *message,
                        struct fault *fault) {
@@ -229,6 +229,13 @@ static int put_as_text(struct delivery *delivery,
     return on_row(delivery, &row, fault);
 }
 
+/* The keys and times in an attribute, such as a forecast, are only its data. */
+static bool is_structured(struct qres_cell payload) {
+    struct qres_cell text = message_trim(payload);
+
+    return text.size != 0 && (text.text[0] == '[' || text.text[0] == '{');
+}
+
 static void put_device_message(struct delivery *delivery) {
     struct message_parser *parser = &delivery->reader->parser;
     struct qres_cell field = qres_buffer_view(&delivery->reader->field);
@@ -238,11 +245,14 @@ static void put_device_message(struct delivery *delivery) {
         .name = {field.text, field.size - (field.size != 0)},
         .now_ns = delivery->now_ns};
     struct fault fault = {0};
-    int result;
+    int result = QRES_E_DATA;
 
     parser->builder.prefix = delivery->has_names ? field : qres_cell_of("");
-    result = device_message_parse(parser, &message, on_row, delivery, &fault);
-    if (result == QRES_E_DATA && delivery->is_entity && field.size != 0) {
+    if (!delivery->is_entity_field || !is_structured(message.payload)) {
+        result =
+            device_message_parse(parser, &message, on_row, delivery, &fault);
+    }
+    if (result == QRES_E_DATA && delivery->is_entity_field) {
         result = put_as_text(delivery, &message, &fault);
     }
     if (result != QRES_OK) {
@@ -336,9 +346,11 @@ static void deliver(struct delivery *delivery, const struct mqtt_match *match) {
         put_uplink(delivery);
         return;
     }
-    delivery->has_lines =
-        !is_object && is_line_protocol(delivery->reader, payload);
-    delivery->has_names = is_object || delivery->has_lines;
+    if (!delivery->is_entity_field) {
+        delivery->has_lines =
+            !is_object && is_line_protocol(delivery->reader, payload);
+        delivery->has_names = is_object || delivery->has_lines;
+    }
     if (read_topic(delivery, match, &fault) != QRES_OK) {
         reject(delivery, payload, &fault);
     } else if (delivery->has_lines) {
@@ -367,8 +379,9 @@ enum topic_outcome topic_source_put(struct source *source,
     if (*pattern == '\0') {
         return TOPIC_NO_MATCH;
     }
-    delivery.is_entity = names_entities(pattern);
-    if (delivery.is_entity) {
+    if (names_entities(pattern)) {
+        delivery.is_entity_field =
+            has_wildcard(pattern, "+field") || has_wildcard(pattern, "#field");
         note_entity(&delivery, &match, entities);
     }
     /* The bytes 11 and 12 are more likely a binary value than white space. */
