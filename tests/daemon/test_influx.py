@@ -284,6 +284,16 @@ def version_3_route(node):
             line = f"m,unit={unit},as=_{name} v=1 {T0 * per_second}"
             assert server.write(line, f"{route}&precision={name}").status == 204
     assert server.write(f"m v=1 {T0}000", f"{route}&precision=ms").status == 204
+    lines = ["n v=1", "n v=", "n v=2", "n,room=large_hall_\u20ac v"]
+    error = server.write("\n".join(lines), route).json()
+    assert error["error"] == "partial write of line protocol occurred", error
+    assert re.match("partial write: point 2: .* dropped=2$", error["message"]), error
+    assert [(each["line_number"], each["original_line"][:18]) for each in error["data"]
+            ] == [(2, lines[1]), (4, lines[3][:18])], error
+    assert error["data"][0]["error_message"] in error["message"], error
+    error = server.write("n v=\n" * 12000 + "n v=3", route).json()
+    assert len(error["data"]) == 10000 and "dropped=12000" in error["message"]
+    assert column(node, "n", "v")[-1] == "3"
     for path, status, text in (
         ("write_lp?precision=day", 400, "precision 'day': expected auto"),
         ("write_lp?accept_partial=false", 400, "only accept_partial=true"),

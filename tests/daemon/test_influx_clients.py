@@ -13,6 +13,7 @@ from functools import partial
 
 import influxdb
 import influxdb_client
+import influxdb_client_3
 from forward_peers import secret_file
 from harness import HANG_LIMIT_S, free_ports, main
 from influx_recorder import T0, TOKEN, Influx, column, table
@@ -20,6 +21,7 @@ from influxdb.exceptions import InfluxDBClientError
 from influxdb_client import Point, WriteOptions
 from influxdb_client.client.write_api import SYNCHRONOUS
 from influxdb_client.rest import ApiException
+from influxdb_client_3.exceptions import InfluxDBPartialWriteError
 
 TAGS = {"room name": "Küche, 1=a"}
 FIELDS = {"t": 21.37, "count": 2**62 + 1, "open": False, "note": 'a "b" \\ c'}
@@ -210,12 +212,32 @@ def version_2_client_in_batches(node):
     server.stop()
 
 
+def version_3_client(node):
+    server = start(node)
+    with influxdb_client_3.InfluxDBClient3(
+        f"http://127.0.0.1:{server.port}",
+        database="b",
+        token=TOKEN,
+        write_use_v2_api=False,
+        write_timeout=HANG_LIMIT_S * 1000,
+    ) as client:
+        error = error_of(
+            InfluxDBPartialWriteError,
+            lambda: client.write(["bad v=", "good v=1", "worse"]),
+        )
+    lines = [(each.line_number, each.original_line) for each in error.line_errors]
+    assert lines == [(1, "bad v="), (3, "worse")], error
+    assert column(node, "good", "v") == ["1"]
+    server.stop()
+
+
 CASES = (
     version_1_client,
     version_1_client_queries,
     version_1_client_over_udp,
     version_2_client,
     version_2_client_in_batches,
+    version_3_client,
 )
 
 if __name__ == "__main__":

@@ -30,6 +30,8 @@
 #define WAIT_MAX_S        600
 #define SYNC_TIMEOUT_MS   4000 /* Telegraf gives up after 5 s */
 #define LOG_INTERVAL_S    60
+#define LISTED_LINES_MAX  10000
+#define LINE_EXCERPT_SIZE 20 /* as in InfluxDB 3 */
 
 struct mark {
     struct stream *stream;
@@ -57,8 +59,12 @@ struct web_write {
     uint32_t writer;     /* see database_routes.c */
     uint64_t line_count; /* without comments and empty lines */
     uint64_t rejected_count;
-    uint64_t first_rejected; /* or shortened; counted from 1, and 0 if none */
-    struct fault rejection;  /* of that line */
+    uint64_t first_rejected;   /* or shortened; counted from 1, and 0 if none */
+    struct fault rejection;    /* of that line */
+    bool lists_lines;          /* in its response, as InfluxDB 3 does */
+    struct qres_cell line;     /* the one that is being stored */
+    struct qres_buffer listed; /* JSON objects, each after a comma */
+    unsigned listed_count;
 };
 
 /* ---- web forward --------------------------------------------------------- */
@@ -130,6 +136,7 @@ static void discard(void *context) {
     *at = write->next;
     http_return_body(write->exchange, &write->body);
     ARRAY_FREE(&write->marks);
+    qres_buffer_free(&write->listed);
     remote_write_free(&write->samples);
     uv_close((uv_handle_t *)&write->timer, on_closed);
 }
@@ -139,6 +146,28 @@ static void refuse(struct web_write *write, unsigned status, const char *code,
     http_wait(write->exchange, &(struct http_worker){0});
     http_refuse(write->exchange, status, code, reason);
     discard(write);
+}
+
+/* Clients of InfluxDB 3 recognise the text of `error`. */
+static void refuse_lines(struct web_write *write, const char *message) {
+    static const char start[] =
+        "{\"code\": \"invalid\", \"error\": \"partial write of line protocol "
+        "occurred\", \"data\": [";
+    static const char middle[] = "], \"message\": ";
+    const struct qres_buffer *listed = &write->listed;
+    struct qres_buffer body = {0};
+
+    if (listed->size != 0 &&
+        qres_buffer_put(&body, start, strlen(start)) == QRES_OK &&
+        qres_buffer_put(&body, listed->data + 1, listed->size - 1) == QRES_OK &&
+        qres_buffer_put(&body, middle, strlen(middle)) == QRES_OK &&
+        json_put_quoted(&body, qres_cell_of(message)) == QRES_OK &&
+        qres_buffer_put(&body, "}\n", 2) == QRES_OK) {
+        http_answer(write->exchange, 400, HTTP_JSON, body.data, body.size);
+    } else {
+        http_refuse(write->exchange, 400, "invalid", message);
+    }
+    qres_buffer_free(&body);
 }
 
 static void acknowledge(struct web_write *write, bool is_safe) {
@@ -164,18 +193,38 @@ static void acknowledge(struct web_write *write, bool is_safe) {
             text, sizeof text, "partial write: point %llu: %s dropped=%llu",
             (unsigned long long)write->first_rejected, write->rejection.reason,
             (unsigned long long)write->rejected_count);
-        http_refuse(write->exchange, 400, "invalid", text);
+        refuse_lines(write, text);
     }
     discard(write);
 }
 
 /* ---- rows --------------------------------------------------------------- */
 
+static void list_line(struct web_write *write, const struct fault *fault) {
+    char text[JSON_QUOTE_BOUND(sizeof fault->reason + LINE_EXCERPT_SIZE) + 96];
+    struct json json = {.memory = text + 1, .memory_size = sizeof text - 1};
+    size_t size = write->line.size;
+
+    if (!write->lists_lines || write->listed_count == LISTED_LINES_MAX) {
+        return;
+    }
+    text[0] = ',';
+    json_open_compact(&json, NULL, '{');
+    json_text(&json, "error_message", fault->reason);
+    json_count(&json, "line_number", write->line_count);
+    json_bytes(&json, "original_line", write->line.text,
+               size < LINE_EXCERPT_SIZE ? size : LINE_EXCERPT_SIZE);
+    json_close(&json, '}');
+    write->listed_count +=
+        qres_buffer_put(&write->listed, text, 1 + json.size) == QRES_OK;
+}
+
 /* `stream` is NULL if the line has none. */
 static void reject(struct web_write *write, struct stream *stream,
                    const struct fault *fault) {
     struct web_ingest *ingest = &write->web->ingest;
 
+    list_line(write, fault);
     if (write->rejected_count++ == 0) {
         write->first_rejected = write->line_count;
         write->rejection = *fault;
@@ -204,6 +253,7 @@ static void report_shortened(struct web_write *write, struct stream *stream,
                     key.size != 0 ? (const char *)key.text : "",
                     field.size < 36 ? (int)field.size : 36,
                     (const char *)field.text);
+    list_line(write, &fault);
     if (write->first_rejected == 0) {
         write->first_rejected = write->line_count;
         write->rejection = fault;
@@ -228,6 +278,7 @@ static void put_next_line(struct web_write *write,
     if (line.size == 0) {
         return;
     }
+    write->line = line;
     result = line_protocol_parse(parser, line, &name, &row, fault);
     if (result == QRES_OK) {
         (void)measurement_input_put(input, name, &row, parser->memo, fault);
@@ -487,6 +538,8 @@ static void begin_slices(const struct web_call *call, int64_t precision_ns,
         write->now_ns = wall_clock_ns();
         write->precision_ns = precision_ns;
         write->is_prometheus = is_prometheus;
+        write->lists_lines =
+            strcmp(call->request->path, "/api/v3/write_lp") == 0;
         write->is_import =
             strcmp(web_influx_parameter(call->request, "history"), "yes") == 0;
         on_slice(&write->timer);
