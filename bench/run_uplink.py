@@ -41,7 +41,7 @@ INTRODUCTION = """# Uplink
 Written by `bench/run_uplink.py BUILD`. Sizes and losses do not depend on the machine's
 speed. `bench/uplink_data.py` selects five datasets and splits them for training and
 testing; `bench/uplink_rivals.py` defines the other formats. Payloads up to 51 bytes use
-the default ring of 512 bytes. Schemas have `:split` where the planner chooses it.
+the default ring of 512 bytes.
 """
 
 Sizes = dict[str, float | None]
@@ -247,7 +247,7 @@ def report_unseen(unseen: dict[str, list[Sizes]]) -> str:
 
 
 def check_targets(
-    sizes: list[Sizes], lost: float, unseen: dict[str, list[Sizes]], split_cost: float
+    sizes: list[Sizes], lost: float, unseen: dict[str, list[Sizes]]
 ) -> list[list[str]]:
     ratios = [r for files in unseen.values() if (r := merge_files(files)["51"])]
     measured = [
@@ -259,7 +259,6 @@ def check_targets(
         ("Rows lost with +3 at 10 % independent loss, %", 0.05, lost),
         ("Size relative to Rice on other datasets, mean", 1.0, geometric_mean(ratios)),
         ("Size relative to Rice on other datasets, worst", 1.0, max(ratios)),
-        ("Relative airtime with `:split` of rows that fit", 1.02, split_cost),
     ]
     return [
         [name, f"{target:g}", f"{value:.3f}", "met" if value <= target else "missed"]
@@ -287,9 +286,9 @@ def main() -> int:
         losses = [measure_losses(qres, work, each) for each in datasets]
         for name, columns in uplink_unseen.load(qres, data):
             unseen[name].append(measure_unseen(qres, work, columns))
-    half_year, split_cost = uplink_half_year.measure(qres, data)
+    half_year = uplink_half_year.measure(qres, data)
     targets = check_targets(
-        sizes[51], lost_percent(losses, (3, 0.1), "independent"), unseen, split_cost
+        sizes[51], lost_percent(losses, (3, 0.1), "independent"), unseen
     )
     parts = [
         INTRODUCTION,

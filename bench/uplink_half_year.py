@@ -18,8 +18,7 @@ INTRODUCTION = """## Half a year at 11 bytes
 The schemas are those of
 `qres uplink plan samples/jena.csv --columns 1,2,5,12 --payload 11`, which sees 19 days
 of winter. They carry all rows of `jena_2016h1`, in steps of 0.01, at SF10 and without
-loss. Every received row has the right values and time. The last two lines send only the
-rows that fit a packet, and their airtime is spread over the same half year.
+loss. Every received row has the right values and time.
 
 """
 
@@ -64,13 +63,12 @@ def send(qres: Path, schema: str, rows: list[Row]) -> tuple[list[Row], list[int]
     cells = list(csv.reader(decoded.splitlines()[1:]))
     received = [[float(value) for value in values] for _, _, *values in cells]
     assert received == [sampled[line[0]] for line in cells], schema
-    if ":split" in schema:
-        assert received == rows and "boots: 1\n" in summary, summary
+    assert received == rows and "boots: 1\n" in summary, summary
     return received, [len(p.split()[2]) // 2 - CRC_SIZE for p in packets.splitlines()]
 
 
-def measure(qres: Path, data: Path) -> tuple[list[list[str]], float]:
-    """Returns the lines of the table, and what :split costs the rows that fit."""
+def measure(qres: Path, data: Path) -> list[list[str]]:
+    """Returns the lines of the table."""
     with (data / "jena_2016h1.csv").open() as lines:
         rows = [
             [round(float(line[name]), 2) for name in NAMES]
@@ -78,20 +76,13 @@ def measure(qres: Path, data: Path) -> tuple[list[list[str]], float]:
         ]
     schema = plan(qres)
     timing = schema.split()[0]
-    plain_timing = timing.partition(":")[0]  # without :split and :silence
-    plain = schema.replace(timing, plain_timing, 1)
     results = {
         f"Uplink, `{timing}`": send(qres, schema, rows),
         "The same with `--parity 0`": send(qres, plan(qres, "--parity", "0"), rows),
         f"Packed struct of {STRUCT_SIZE} bytes": (rows, [STRUCT_SIZE] * len(rows)),
-        f"Without `:split`, `{plain_timing}`": (unsplit := send(qres, plain, rows)),
-        "Its received rows, with `:split`": (split := send(qres, schema, unsplit[0])),
-        "Its received rows, without": (
-            whole := send(qres, schema.replace(":split", ""), unsplit[0])
-        ),
     }
     days = len(rows) * PERIOD / timedelta(days=1)
-    table = [
+    return [
         [
             name,
             f"{len(received):,}",
@@ -100,4 +91,3 @@ def measure(qres: Path, data: Path) -> tuple[list[list[str]], float]:
         ]
         for name, (received, sizes) in results.items()
     ]
-    return table, sum(map(airtime_s, split[1])) / sum(map(airtime_s, whole[1]))

@@ -34,8 +34,7 @@ HEADER = (
     "|---|---|---|---|---|---|---|\n"
 )
 SCHEMA = "10m+3 temp/100 hum/100 pressure/100 wind/100"
-SPLIT = "QRES_UPLINK_SPLIT=1"
-SMALL_RING = "QRES_UPLINK_RING=256"
+UNSPLIT = "QRES_UPLINK_SPLIT=0"
 ROW_COUNT = 500
 CPUS = {
     "Cortex-M0+": CortexM("cortex-m0plus"),
@@ -74,7 +73,9 @@ def sizes(
 
 
 def measure(target: Target, directory: Path) -> Footprint:
-    empty, macro, init, bounded = (sizes(target, i, directory) for i in range(4))
+    empty, macro, init, bounded = (
+        sizes(target, i, directory, UNSPLIT) for i in range(4)
+    )
     values = [value for row in weather_rows()[:ROW_COUNT] for value in row]
     source = FIRMWARE / "measure_uplink.c"
 
@@ -85,10 +86,9 @@ def measure(target: Target, directory: Path) -> Footprint:
         output = target.run(program, struct.pack(f"<{len(values)}i", *values))
         return [int(word, 16) for word in output.split()]
 
-    stack, instructions = run(SCHEMA)
-    # With the default ring, the stack would not fit in an ATmega328P.
-    split_stack, _ = run(SCHEMA.replace(" ", ":split ", 1), SPLIT, SMALL_RING)
-    split = sizes(target, 2, directory, SPLIT)
+    stack, instructions = run(SCHEMA, UNSPLIT)
+    split_stack, _ = run(SCHEMA)
+    split = sizes(target, 2, directory)
     return Footprint(
         flash=macro[0] - empty[0],
         flash_with_init=init[0] - empty[0],

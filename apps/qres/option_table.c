@@ -381,14 +381,14 @@ static const struct cli_option option_table[] = {
      "(default: what the schema's :silence allows, or 255; a proposed schema "
      "gets twice the sample's longest silence)",
      FIELD(uplink.wait), KNOWN_BY(UPLINK), 0, OPTION_NUMBER},
-    /* The values are sets of PLANNER_RATE_* flags. */
+    /* The values are those of enum planner_region. */
     {"region", "REGION",
-     "none=0 eu868=5 eu433=5 in865=1 kr920=1 us915=2 au915=3 as923=7 any=7",
-     "the LoRaWAN region, whose slowest data rate and duty cycle apply: "
+     "none=0 eu868=1 eu433=1 in865=2 kr920=2 us915=3 au915=4 as923=5 any=6",
+     "the LoRaWAN region, whose data rates and duty cycle apply: "
      "eu868, eu433, in865, kr920, us915, au915, as923 or any; none for a link "
      "with a fixed payload and no duty cycle (default: any for plan, none for "
      "send)",
-     FIELD(uplink.rates), KNOWN_BY(UPLINK), 0, OPTION_CHOICE},
+     FIELD(uplink.region), KNOWN_BY(UPLINK), 0, OPTION_CHOICE},
     {"bound", "E,...", NULL,
      "send at once when a value moves by more than E, and all other rows "
      "later; one E for all columns or one per column, in its units. 2r is two "
@@ -420,15 +420,9 @@ static const struct cli_option option_table[] = {
      "for plan: send a parity frame after N data frames, from 1 to 8, or 0 for "
      "none (default: the largest N that loses at most 0.05 % of the rows)",
      FIELD(uplink.parity), KNOWN_BY(UPLINK), 0, OPTION_NUMBER},
-    {"split", "WHEN", "auto=0 yes=1 no=2",
-     "for plan: add :split to the schema, so that a row may take several "
-     "packets: yes, no, or auto (default: auto, which adds it unless every "
-     "possible row fits at the slowest data rate)",
-     FIELD(uplink.split), KNOWN_BY(UPLINK), 0, OPTION_CHOICE},
     {"sf", "N", NULL,
-     "for plan: LoRa spreading factor at 125 kHz, from 7 to 12 (default: 10 "
-     "for payloads up to 11 bytes, 12 up to 51, 9 up to 115, otherwise 7; in "
-     "us915, 9 up to 53 and 8 up to 125)",
+     "for plan: LoRa spreading factor at 125 kHz, from 7 to 12 (default: "
+     "the slowest at which the region limits payloads to about --payload)",
      FIELD(uplink.spreading_factor), KNOWN_BY(UPLINK), 0, OPTION_COUNT},
     {"learn", "ROWS", NULL,
      "for plan: fit the prior to the first ROWS rows, and measure on up to "
@@ -625,8 +619,8 @@ static const struct cli_program *const command_actions[COMMAND_COUNT] = {
 
 /* The nearest names would mislead: that of --for is --force. */
 static const char *const removed_options[] = {
-    "--for", "omit it and its value, and upgrade the file's readers",
-    "--release", "give the schema of an existing sensor with --schema", NULL};
+    "--for", "omit it and its value, and upgrade the file's readers", "--split",
+    "omit it and its value, because firmware splits by default", NULL};
 
 const struct cli_program qres_program = {
     .removed = removed_options,

@@ -34,7 +34,7 @@ enum exit_code options_parse(struct options *options, enum command_id command,
     *options = (struct options){.level = LEVEL_NOT_GIVEN,
                                 .uplink = {.payload = 51,
                                            .wait = OPTION_NOT_GIVEN,
-                                           .rates = OPTION_NOT_GIVEN,
+                                           .region = OPTION_NOT_GIVEN,
                                            .parity = OPTION_NOT_GIVEN,
                                            .pace = OPTION_NOT_GIVEN}};
     if (!cli_parse(&line, options)) {

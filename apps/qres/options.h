@@ -25,8 +25,7 @@ struct uplink_options {
     const char *device;
     uint32_t payload;          /* bytes */
     uint32_t wait;             /* periods, or OPTION_NOT_GIVEN */
-    uint32_t rates;            /* of --region, or OPTION_NOT_GIVEN */
-    uint32_t split;            /* enum planner_split */
+    uint32_t region;           /* enum planner_region, or OPTION_NOT_GIVEN */
     uint32_t ring;             /* bytes; 0: as large as necessary */
     uint32_t parity;           /* or OPTION_NOT_GIVEN */
     uint32_t burst;            /* frames; 0: not given */

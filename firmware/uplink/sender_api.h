@@ -27,6 +27,7 @@
 
 #include <stdint.h>
 #ifdef __AVR__
+#include <avr/io.h>
 #include <avr/pgmspace.h>
 #endif
 
@@ -44,9 +45,13 @@
 #ifndef QRES_UPLINK_PARITY
 #define QRES_UPLINK_PARITY 1
 #endif
-/* 1: required for a schema with ":split", whose rows may exceed a packet. */
+/* 0: drop a row that exceeds a packet, which saves flash and RAM. */
 #ifndef QRES_UPLINK_SPLIT
-#define QRES_UPLINK_SPLIT 0
+#define QRES_UPLINK_SPLIT 1
+/* An Uno has no RAM for frames above QRES_UPLINK_ROOM, unless it is told so. */
+#if defined(__AVR__) && RAMEND < 0x1000
+#define QRES_UPLINK_FRAME_ QRES_UPLINK_ROOM
+#endif
 #endif
 
 #if QRES_UPLINK_COLUMNS < 1 || QRES_UPLINK_COLUMNS > 32
@@ -60,12 +65,14 @@
 #endif
 
 /* The largest frame. One that can be split holds a row (spec/uplink.md 5.4). */
+#ifndef QRES_UPLINK_FRAME_
 #if !QRES_UPLINK_SPLIT || QRES_UPLINK_ROOM > 10 * QRES_UPLINK_COLUMNS + 18
 #define QRES_UPLINK_FRAME_ QRES_UPLINK_ROOM
 #elif QRES_UPLINK_COLUMNS < 24
 #define QRES_UPLINK_FRAME_ (10 * QRES_UPLINK_COLUMNS + 18)
 #else
 #define QRES_UPLINK_FRAME_ (255)
+#endif
 #endif
 
 /* The value of a sensor that returned no reading. */
@@ -136,8 +143,7 @@ typedef struct qres_uplink {
      {0}, {0}, {0}, {0}, {0}}
 #else
 #define QRES_UPLINK(schema, wait) \
-    {schema, wait, QRES_UPLINK_SPLIT_IS_REQUIRED_FOR_(schema), \
-     0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, {0}, {0}, {0}, {0}}
+    {schema, wait, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, {0}, {0}, {0}, {0}}
 #endif
 /* clang-format on */
 
@@ -149,7 +155,8 @@ static inline void qres_uplink_init(qres_uplink *up, const char *schema,
  * Buffers one value for each column of the schema. Call it once per sampling
  * period, with QRES_MISSING where there is no reading. If the ring is full, the
  * oldest rows are dropped. All rows are dropped if the schema has no columns or
- * more than QRES_UPLINK_COLUMNS.
+ * more than QRES_UPLINK_COLUMNS; the sender then reports that to the receiver,
+ * with the first row and every 16th.
  */
 static inline void qres_uplink_add(qres_uplink *up, const int32_t *row);
 
@@ -162,8 +169,8 @@ static inline void qres_uplink_add(qres_uplink *up, const int32_t *row);
  *
  * If `room` is too small for a row with the checksum of the schema, a packet of
  * 5 bytes without rows precedes the first four packets and every 64th.
- * A row that does not fit in a packet of its own is dropped, or sent in several
- * packets if the schema has ":split". If `room` is less than for the last
+ * A row that does not fit in a packet of its own is sent in several packets, or
+ * dropped if QRES_UPLINK_SPLIT is 0. If `room` is less than for the last
  * packet, that happens only once the row has to be sent.
  */
 static inline uint16_t qres_uplink_poll(qres_uplink *up, uint8_t *packet,
@@ -208,31 +215,6 @@ static inline uint16_t qres_uplink_wrap_line(char *out, const char *device,
                                              uint16_t size);
 
 /* ---- implementation: names that end with "_" are private ---------------- */
-
-/*
- * Always a constant 0, but it overflows with a warning if the schema has
- * ":split". Only GCC can search a text while it compiles.
- */
-#if !defined(__GNUC__) || __GNUC__ < 7 || defined(__clang__) ||                \
-    (defined(__cplusplus) && __cplusplus < 201103)
-#define QRES_UPLINK_SPLIT_IS_REQUIRED_FOR_(text) 0
-#else
-#define QRES_UPLINK_SPLIT_IS_REQUIRED_FOR_(text)                               \
-    QRES_UPLINK_NARROW_(                                                       \
-        (__builtin_constant_p(!__builtin_strstr(text, ":split"))               \
-             ? !!__builtin_strstr(text, ":split")                              \
-             : 0)                                                              \
-            ? 65536                                                            \
-            : 0)
-#ifdef __cplusplus
-/* In braces, the overflow would be an error. */
-static constexpr uint16_t QRES_UPLINK_NARROW_(uint16_t number) {
-    return number;
-}
-#else
-#define QRES_UPLINK_NARROW_(number) (number)
-#endif
-#endif
 
 #include "sender_coder.h"
 #include "sender_envelope.h"

@@ -4,7 +4,7 @@
  * A part of qres_uplink.h; see tools/make_uplink_header.py.
  */
 
-/* Tells the receiver that the firmware can split (spec/uplink.md 2.3). */
+/* Confirms the ":split" of a schema (spec/uplink.md 2.3). */
 #if QRES_UPLINK_SPLIT
 #define QRES_UPLINK_SIGNED_(up, byte) ((byte) ^ (up)->splits)
 #else
@@ -14,7 +14,8 @@
 enum {
     QRES_UPLINK_REPORTS_ = 3,   /* of each drop, in case of loss */
     QRES_UPLINK_REPORT_AT_ = 2, /* in the member `message` */
-    QRES_UPLINK_FRAME_AT_ = 7
+    QRES_UPLINK_FRAME_AT_ = 7,
+    QRES_UPLINK_MUST_REPORT_ = 2 /* an unusable schema; in `is_hurried` */
 };
 
 /* ---- ring --------------------------------------------------------------- */
@@ -50,32 +51,41 @@ static inline void qres_uplink_pop_(qres_uplink *up, unsigned count) {
     }
 }
 
-static inline void qres_uplink_drop_(qres_uplink *up) {
+#if QRES_UPLINK_SPLIT
+/* Brings the next mark forward (spec/uplink.md 5.4). */
+static inline void qres_uplink_report_drop_(qres_uplink *up) {
+    unsigned cycle = up->mark_cycle;
+    unsigned step = (++up->all_dropped & up->drop_mask) == 0;
+
+    if (up->reports != QRES_UPLINK_REPORTS_) {
+        step = 48;
+        up->drop_mask =
+            up->reports == QRES_UPLINK_REPORTS_ - 1 && cycle < 12 ? 15 : 0;
+    }
+    if (cycle >= 4) {
+        up->mark_cycle = (uint8_t)(cycle + step < 67 ? cycle + step : 67);
+    }
+    up->reports = QRES_UPLINK_REPORTS_;
+}
+#endif
+
+static QRES_UPLINK_NOINLINE_ void qres_uplink_drop_(qres_uplink *up) {
     qres_uplink_pop_(up, 1);
     if (up->dropped != 0xffff) {
         up->dropped++;
     }
 #if QRES_UPLINK_SPLIT
-    if (up->splits) {
-        /* Brings the next mark forward (spec/uplink.md 5.4). */
-        unsigned cycle = up->mark_cycle;
-        unsigned step = (++up->all_dropped & up->drop_mask) == 0;
-
-        if (up->reports != QRES_UPLINK_REPORTS_) {
-            step = 48;
-            up->drop_mask =
-                up->reports == QRES_UPLINK_REPORTS_ - 1 && cycle < 12 ? 15 : 0;
-        }
-        if (cycle >= 4) {
-            up->mark_cycle = (uint8_t)(cycle + step < 67 ? cycle + step : 67);
-        }
-        up->reports = QRES_UPLINK_REPORTS_;
-    }
+    qres_uplink_report_drop_(up);
 #endif
 }
 
-static inline int qres_uplink_is_full_(const qres_uplink *up) {
+static QRES_UPLINK_NOINLINE_ int qres_uplink_is_full_(const qres_uplink *up) {
     return up->ring_size + 5u * up->columns > QRES_UPLINK_RING;
+}
+
+static inline int qres_uplink_is_due_(const qres_uplink *up) {
+    return up->is_hurried || up->row_count > up->wait ||
+           qres_uplink_is_full_(up);
 }
 
 /* ---- data frames (spec/uplink.md 2 and 5.2) ----------------------------- */
@@ -177,9 +187,9 @@ static inline unsigned qres_uplink_announce_(qres_uplink *up, uint8_t *out) {
 static inline unsigned qres_uplink_data_(qres_uplink *up,
                                          struct qres_uplink_coder_ *coder,
                                          struct qres_uplink_model_ *models) {
-    unsigned header_size = up->group != 0 ? 3 : 2;
-    int needs_mark = up->mark_cycle < 4 || up->mark_cycle == 67;
-    int is_marked = needs_mark;
+    uint8_t header_size = up->group != 0 ? 3 : 2;
+    uint8_t needs_mark = up->mark_cycle < 4 || up->mark_cycle == 67;
+    uint8_t is_marked = needs_mark;
     uint8_t *mark = coder->out + header_size;
     unsigned count = 0;
 #if QRES_UPLINK_SPLIT
@@ -189,22 +199,23 @@ static inline unsigned qres_uplink_data_(qres_uplink *up,
 #endif
 
     while (count == 0) {
-        int is_due = up->is_hurried || up->row_count > up->wait ||
-                     qres_uplink_is_full_(up);
-
         if (up->row_count == 0) {
-            return 0;
+            if (up->is_hurried < QRES_UPLINK_MUST_REPORT_) {
+                return 0;
+            }
+            break;
         }
         coder->size = (uint16_t)(header_size + (is_marked ? 3 : 0));
         count = qres_uplink_fill_(up, coder, models, is_marked);
         if (count == 0 && QRES_UPLINK_MAY_UNMARK_) {
             is_marked = 0;
-        } else if (!is_due && (count == 0 ? QRES_UPLINK_PAYLOAD_ < up->last_room
-                                          : count == up->row_count)) {
+        } else if (!qres_uplink_is_due_(up) &&
+                   (count == 0 ? QRES_UPLINK_PAYLOAD_ < up->last_room
+                               : count == up->row_count)) {
             return 0;
         } else if (count == 0) {
 #if QRES_UPLINK_SPLIT
-            if (up->splits && capacity < QRES_UPLINK_FRAME_) {
+            if (capacity < QRES_UPLINK_FRAME_) {
                 capacity += room - 2;
                 coder->room = (uint16_t)(capacity < QRES_UPLINK_FRAME_
                                              ? capacity
@@ -216,7 +227,7 @@ static inline unsigned qres_uplink_data_(qres_uplink *up,
             qres_uplink_drop_(up);
         }
     }
-    if (is_marked != needs_mark) {
+    if (count == 0 || is_marked != needs_mark) {
         return qres_uplink_announce_(up, coder->out);
     }
     mark[-1] = (uint8_t)up->number;
@@ -279,7 +290,7 @@ static inline unsigned qres_uplink_take_sum_(qres_uplink *up, uint8_t *packet,
     unsigned at = up->next_sum * (QRES_UPLINK_FRAME_ - 2u);
 
 #if QRES_UPLINK_SPLIT
-    if (up->splits && up->reports != QRES_UPLINK_REPORTS_) {
+    if (up->reports != QRES_UPLINK_REPORTS_) {
         room = QRES_UPLINK_FRAME_;
     }
 #endif
@@ -425,12 +436,18 @@ static inline void qres_uplink_init(qres_uplink *up, const char *schema,
 }
 
 static inline void qres_uplink_add(qres_uplink *up, const int32_t *row) {
+    up->row_count++;
     if (up->columns == 0) {
         qres_uplink_scan_(up);
+        if (up->columns == 0) { /* spec/uplink.md 2.4 */
+            up->hash ^= 2;
+            if (((uint8_t)up->number & 15) == 0) {
+                up->is_hurried = QRES_UPLINK_MUST_REPORT_;
+            }
+            qres_uplink_drop_(up);
+        }
     }
-    up->row_count++;
-    while (qres_uplink_is_full_(up) ||
-           (up->columns == 0 && up->row_count != 0)) {
+    while (qres_uplink_is_full_(up)) {
         qres_uplink_drop_(up);
     }
     for (unsigned i = 0; i < up->columns; i++) {
@@ -456,7 +473,7 @@ static inline uint16_t qres_uplink_poll(qres_uplink *up, uint8_t *packet,
 }
 
 static inline void qres_uplink_hurry(qres_uplink *up) {
-    up->is_hurried = 1;
+    up->is_hurried |= 1;
 }
 
 static inline qres_uplink *qres_uplink_hurry_beyond(qres_uplink *up,

@@ -438,14 +438,13 @@ class Sender:
 
 
 class SplittingSender(Sender):
-    """The same for a schema with ":split" and QRES_UPLINK_SPLIT (section 5.4)."""
-
-    splits = True
+    """The same unless QRES_UPLINK_SPLIT is 0 (section 5.4)."""
 
     def __init__(
         self, text: str, wait: int, room: int = 51, ring: int = 512, columns: int = 8
     ) -> None:
         super().__init__(text, wait, room, ring)
+        self.splits = self.schema.splits
         self.frame_max = min(max(room, 10 * columns + 18), 255)
         self.sums = [bytearray(self.frame_max - 2) for _ in range(8)]
         self.until_mark = self.reports = self.pieces = 0
@@ -486,7 +485,7 @@ class SplittingSender(Sender):
             return b""
         self.has_announced = announces
         if announces:
-            return self.schema.frame(splits=True)
+            return self.schema.frame(self.splits)
         if is_marked and self.reports:
             self.report, self.reports = self.dropped, self.reports - 1
         self.pop(count)

@@ -122,7 +122,7 @@ class HomeAssistant:
             job = pool.submit(lambda: read_response(send_request(
                 PORT, "GET" if body is None else "POST", path, body, headers)))
             self.until(job.done, path)
-        if job.result().status != 200:
+        if job.result().status not in (200, 201):
             raise OSError(f"{path}: {job.result().text}")
         return job.result().json()
 

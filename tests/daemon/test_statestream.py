@@ -208,8 +208,7 @@ def any_state_or_attribute_is_stored(node):
                      ("zones", "[]"), ("zones", "{}"), ("state", "mode a=1"),
                      *((k, json.dumps(v)) for k, v in structured.items())}, found
     expect({name for name, _ in found},
-           {"time", "domain", "entity_id", "state", "zones", *structured})
-    assert not any(value.startswith("2099") for name, value in found if name == "time")
+           {"domain", "entity_id", "state", "zones", *structured})
 
 
 def a_row_of_the_influxdb_integration_ends_the_alert(node):

@@ -16,10 +16,10 @@ from test_rule_timing import make_site
 from test_uplink_times import decode
 from uplink_devices import Frame, Sender, lines
 
-from uplink import SplittingSender  # isort: skip
+from uplink import Schema, SplittingSender  # isort: skip
 
 SCHEMA = "60s:split minute t/100 h/100 p"
-OTHER = "60s:split other"
+OTHER = "60s other"
 SAMPLES = "/api/v1/streams/x/samples"
 
 
@@ -91,12 +91,8 @@ def the_longest_rows_arrive_in_the_smallest_packets(_):
 
 def pieces_wait_for_their_schema(site):
     packets = sample(range(-100, -50)) + sample(range(-50, 0), room=51)
-    listen(site, "60s other")
-    deliver(site, packets)
-    expect(device(site)["frames_waiting"], len(packets))
-    site.stop()
     listen(site, OTHER)
-    site.advance(site.now_s + 1)
+    deliver(site, packets)
     expect(device(site)["frames_waiting"], 100)
     site.stop()
     listen(site, OTHER, SCHEMA)
@@ -137,13 +133,29 @@ def dropped_rows_are_counted_and_notified_once(site):
     site.expect(1480, "no device has reported dropped rows")
 
 
-def firmware_that_cannot_split_is_reported(site):
-    old = sample(range(-20, -10), Sender(SCHEMA, 0), room=51)
-    assert "QRES_UPLINK_SPLIT" in decode(lines(old), SCHEMA).stderr
+def any_schema_may_be_split(site):
+    plain = SCHEMA.replace(":split", "")
+    sender = SplittingSender(plain, 0, ring=64)
+    packets = sample(range(-200, 0), sender, lambda minute: -150 < minute < -100)
+    listen(site, plain)
+    deliver(site, packets)
+    expect(site.query("x")[1:],
+           table([*range(-200, -149), *range(sender.dropped - 149, 0)]))
+    expect([device(site)[key] for key in ("rows_dropped", "rows_lost", "boots")],
+           [sender.dropped, 0, 1])
+
+
+def too_many_columns_are_reported(site):
+    unusable = b"\0" + (Schema(SCHEMA).hash ^ 3).to_bytes(4, "little")
+    report = [Frame("a", unusable, NOON - 3600)]
+    assert "QRES_UPLINK_COLUMNS" in decode(lines(report), SCHEMA).stderr
     listen(site)
-    deliver(site, old)
-    site.expect(1, "#define QRES_UPLINK_SPLIT 1")
-    assert device(site)["cannot_split"]
+    deliver(site, report)
+    site.expect(1, "device a: the schema has more columns")
+    site.stop()
+    listen(site)
+    assert device(site)["has_excess_columns"]
+    deliver(site, sample(range(-20, -10), Sender(SCHEMA, 0), room=51))
     deliver(site, sample(range(-10, 0)))
     site.expect(2, "no active device")
     expect(site.query("x")[1:], table(range(-20, 0)))
@@ -155,7 +167,8 @@ CASES = [
     pieces_wait_for_their_schema,
     a_sender_of_pieces_replaces_an_idle_device_at_the_limit,
     dropped_rows_are_counted_and_notified_once,
-    firmware_that_cannot_split_is_reported,
+    any_schema_may_be_split,
+    too_many_columns_are_reported,
 ]
 
 if __name__ == "__main__":

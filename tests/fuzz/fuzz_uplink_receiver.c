@@ -4,7 +4,6 @@
  *
  * Tests: fuzz of protocol/frames. Every state that is saved can be restored.
  */
-#define QRES_UPLINK_SPLIT 1 /* only for the schemas with `:split` */
 
 #include "fuzz.h"
 #include "qres/bits.h"

@@ -63,8 +63,13 @@ if(TARGET qres_host_uplink AND NOT CMAKE_CROSSCOMPILING)
   add_executable(reference_uplink_driver reference_uplink_driver.c)
   target_link_libraries(reference_uplink_driver PRIVATE qres_host_uplink
     qres_flags)
+  add_executable(reference_uplink_unsplit reference_uplink_driver.c)
+  target_link_libraries(reference_uplink_unsplit PRIVATE qres_host_uplink
+    qres_flags)
+  target_compile_definitions(reference_uplink_unsplit PRIVATE QRES_UPLINK_SPLIT=0)
   set(uplink ${Python3_EXECUTABLE} tests/reference/reference_uplink.py
-      $<TARGET_FILE:reference_uplink_driver>)
+      $<TARGET_FILE:reference_uplink_driver>
+      $<TARGET_FILE:reference_uplink_unsplit>)
   qres_test(reference.uplink GROUP extended COMMAND ${uplink} 25)
   qres_sized_test(reference.uplink reference 150 1000 ${uplink} {size})
 endif()

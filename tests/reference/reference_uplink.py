@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """reference_uplink.py: the C sender and decoder against the reference.
 
-Usage: reference_uplink.py DRIVER [SEEDS]
+Usage: reference_uplink.py DRIVER DRIVER_WITHOUT_SPLITTING [SEEDS]
 """
 
 import itertools
@@ -112,7 +112,7 @@ def split_script(seed):
     """The same for a splitting sender, which may stop between any two pieces."""
     rng = random.Random(seed)
     timing, *entries = draw_schema(rng).split(" ")
-    text = " ".join([f"{timing}:split", *entries[: rng.choice([3, 23])]])
+    text = " ".join([timing + ":split" * (seed % 4 == 0), *entries[: rng.choice([3, 23])]])
     wait = rng.choice([0, 3, 15, 1000])
     sender = uplink.SplittingSender(text, wait, room=255, columns=32)
     schema, joiner, rows, received = sender.schema, uplink.Joiner(), [], 0
@@ -181,14 +181,15 @@ def largest_rows_script():
 
 def main():
     failures = 0
-    seeds = range(int(sys.argv[2]) if sys.argv[2:] else 40)
-    scripts = [(seed, script(seed)) for seed in seeds]
-    scripts += [(seed, split_script(seed)) for seed in seeds[::2]]
-    scripts += [(0, overload_script()), (0, largest_rows_script())]
-    for seed, generator in scripts:
+    splitting, unsplit = sys.argv[1:3]
+    seeds = range(int(sys.argv[3]) if sys.argv[3:] else 40)
+    scripts = [(unsplit, seed, script(seed)) for seed in seeds]
+    scripts += [(splitting, seed, split_script(seed)) for seed in seeds[::2]]
+    scripts += [(splitting, 0, one()) for one in (overload_script, largest_rows_script)]
+    for driver, seed, generator in scripts:
         steps = list(generator)
         answers = subprocess.run(
-            [sys.argv[1]],
+            [driver],
             input="".join(f"{command}\n" for command, _ in steps),
             capture_output=True,
             text=True,

@@ -13,7 +13,6 @@
 
 #define QRES_UPLINK_COLUMNS 32
 #define QRES_UPLINK_ROOM    255
-#define QRES_UPLINK_SPLIT   1
 #include "qres_uplink.h"
 
 static struct uplink_schema schema;

@@ -3,6 +3,7 @@
  *
  * Tests: module protocol/frames. The host's decoder checks every data frame.
  */
+#define QRES_UPLINK_SPLIT 0 /* tests/reference covers the splitting sender */
 #include "qres_uplink.h"
 
 #include <stdlib.h>
@@ -273,6 +274,10 @@ static void drops_every_row(void **state) {
     qres_uplink_init(&sender, ((const struct unusable *)*state)->schema, 0);
     for (int32_t i = 1; i <= 3; i++) {
         add(i, i);
+        if (i == 1) { /* the report of the schema */
+            qres_uplink_hurry(&sender);
+            assert_int_equal(poll_with(ROOM), 5);
+        }
         assert_int_equal(poll_with(ROOM), 0);
         assert_int_equal(qres_uplink_dropped(&sender), i);
     }

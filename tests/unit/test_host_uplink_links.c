@@ -13,8 +13,7 @@
 #include "radio_uplink_private.h"
 #include "rows.h"
 
-#define QRES_UPLINK_ROOM  222
-#define QRES_UPLINK_SPLIT 1 /* has no effect on a schema without `:split` */
+#define QRES_UPLINK_ROOM 222
 #include "qres_uplink.h"
 
 #define ROW_COUNT   6000
@@ -540,7 +539,7 @@ static void check_drops(uint64_t seed,
     if (!run.link->splits || run.link->only_silence) {
         return;
     }
-    assert_false(stats->cannot_split);
+    assert_false(stats->has_excess_columns);
     if (stats->dropped_rows > run.radio.dropped ||
         (run.link->loss == 0 && (stats->dropped_rows != run.radio.dropped ||
                                  stats->boots != run.radio.boots))) {

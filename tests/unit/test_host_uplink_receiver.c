@@ -379,7 +379,7 @@ static void test_unknown_schema_with_a_known_check(void **state) {
 }
 
 static void test_waiting_frames_are_bounded(void **state) {
-    const uint8_t bytes[] = {0, 1, 2};
+    const uint8_t bytes[] = {1, 1, 2}; /* an unknown check byte */
 
     (void)state;
     start(PLAIN);

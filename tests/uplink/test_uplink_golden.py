@@ -17,7 +17,7 @@ from uplink_targets import TOP, Avr, CortexM, Target
 
 sys.path.insert(0, str(TOP / "spec/reference"))
 
-from uplink import Schema, Sender
+from uplink import Schema, Sender, SplittingSender
 
 TARGETS = {
     "host as C99": Target("cc", ["-std=c99", "-O1"]),
@@ -48,6 +48,7 @@ def scripts():
 def sends_golden_frames(target, limits, commands, results):
     names = ("COLUMNS", "RING", "ROOM", "PARITY")
     defines = [f"QRES_UPLINK_{n}={v}" for n, v in zip(names, limits, strict=True)]
+    defines.append("QRES_UPLINK_SPLIT=0")
     with tempfile.TemporaryDirectory() as directory:
         program = target.build(DEVICE, Path(directory, "device"), *defines)
         lines = target.run(program, "".join(commands).encode()).splitlines()
@@ -72,6 +73,30 @@ def sends_schema_frames(target):
         program = target.build(DEVICE, Path(directory, "device"))
         lines = target.run(program, script.encode()).splitlines()
     assert [line.split()[1] for line in lines] == [frame.hex() for frame in frames]
+
+
+def run_with_defaults(target, script, *defines):
+    with tempfile.TemporaryDirectory() as directory:
+        program = target.build(DEVICE, Path(directory, "device"), *defines)
+        lines = target.run(program, script.encode()).splitlines()
+    return [line.split()[1] for line in lines]
+
+
+def splits_by_default(target):
+    text, row = "60s temp/100 hum/100 pressure battery", [2150, 4800, 101325, 3300]
+    sender = SplittingSender(text, 0)
+    packets = [packet for _ in range(100) for packet in sender.send(row, 11)]
+    assert len(packets) >= 200 and sender.dropped == 0
+    script = f"boot 0 {text}\nroom 11\nrow {' '.join(map(str, row))}\nrepeat 99\n"
+    assert run_with_defaults(target, script) == [packet.hex() for packet in packets]
+
+
+def reports_too_many_columns(target):
+    text = "60s a b c d e f g h i"
+    report = b"\0" + (Schema(text).hash ^ 2).to_bytes(4, "little")
+    script = f"boot 15 {text}\nrow 1 2 3 4 5 6 7 8\nrepeat 32\n"
+    for defines in [], ["QRES_UPLINK_SPLIT=0"]:
+        assert run_with_defaults(target, script, *defines) == [report.hex()] * 3
 
 
 def sends_golden_pieces(target):
@@ -135,5 +160,7 @@ if __name__ == "__main__":
     for name, target in TARGETS.items():
         cases[f"{name}, schema frames"] = partial(sends_schema_frames, target)
         cases[f"{name}, pieces"] = partial(sends_golden_pieces, target)
+        cases[f"{name}, default pieces"] = partial(splits_by_default, target)
+        cases[f"{name}, nine columns"] = partial(reports_too_many_columns, target)
         cases[f"{name}, bounds"] = partial(keeps_bounds, target)
     sys.exit(run_cases({**cases, "host decoder": host_decodes_golden_frames}))

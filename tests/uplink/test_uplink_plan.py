@@ -84,13 +84,13 @@ class Firmware:
         printed = re.search(r"size = qres_uplink_poll.*", report)
         poll = printed[0] if printed else "size = qres_uplink_poll(&up, packet, room);"
         if not can_split:
-            lines = lines.replace("#define QRES_UPLINK_SPLIT 1", "")
+            lines = f"#define QRES_UPLINK_SPLIT 0\n{lines}"
         self.path = Path(directory, "sensor")
         run(
             sys.argv[2],
             "-xc",
             "-",
-            "-Werror" if can_split else "-w",
+            "-Werror",
             f"-I{ROOT}/include",
             "-o",
             self.path,
@@ -167,13 +167,9 @@ def three_values_without_a_prior_arrive(directory):
     rows = [[2150 + i % 7, 4800, 101325 - i] for i in range(600)]
     table = as_table([[t / 100, h / 100, p] for t, h, p in rows])
     given = "--trials 1 --payload 11 --schema"
-    plain = "60s+3 t/100 h/100 p"
-    assert (
-        "add :split" in uplink("plan", given, plain, "-", text=table, status=2).stderr
-    )
+    schema = "60s+3 t/100 h/100 p"
+    assert "are split" in uplink("plan", given, schema, "-", text=table).stderr
     send = partial(uplink, "send", "- --payload 11 --schema", text=table)
-    assert "QRES_UPLINK_SPLIT" in send(plain, status=1).stderr
-    schema = plain.replace("+3", "+3:split")
     done = uplink("decode", "--schema", schema, text=send(schema).stdout)
     assert [
         [round(100 * float(t)), round(100 * float(h)), int(p)]
@@ -188,8 +184,7 @@ def the_widest_rows_arrive(directory):
     Firmware(directory, options, as_table(rows[:50])).check_arrival(rows, 11)
 
 
-def firmware_without_the_macro_sends_the_rows_that_fit(directory):
-    """A script for release 0.6 passes on only the schema and the wait."""
+def firmware_that_does_not_split_sends_the_rows_that_fit(directory):
     firmware = Firmware(directory, "--columns 1,2 --trials 1", can_split=False)
     assert ":split:silence:" in firmware.plan["schema"]
     firmware.check_arrival(weather(2), 51)
@@ -216,15 +211,13 @@ def the_silence_holds_and_is_tight(options, rates, directory):
         radios += [(room, math.ceil(100 * airtime / period))] * (
             len(rows) - len(radios)
         )
-    if ":split" not in firmware.plan["schema"]:
-        assert firmware.plan["slowest_fit"]["any_row"]
     stated = firmware.plan["silence_s"] / period
     longest = firmware.longest_silence(rows, radios)
     assert 0.6 * stated <= longest <= stated, (longest, firmware.plan["schema"])
 
 
 def the_stated_ranges_fit_and_little_more(options, _):
-    plan = json.loads(uplink("plan", f"{options} --split no --json", JENA).stdout)
+    plan = json.loads(uplink("plan", f"{options} --json", JENA).stdout)
     fit, generator = plan["slowest_fit"], random.Random(2)
     boxes = [each["together"] for each in fit["ranges"]]
     centres = [(low + high) / 2 for low, high in boxes]
@@ -239,13 +232,16 @@ def the_stated_ranges_fit_and_little_more(options, _):
         for value in each["alone"]
     ]
     rows = [row for row in rows for _ in range(generator.randint(1, 3))]
+
+    def count_split(table):
+        packets = re.findall(r" (\w+)\w{4}$", send(text=as_table(table)).stdout, re.M)
+        return sum(re.match("00[89a-f]", packet) is not None and len(packet) != 10
+                   for packet in packets)
+
     # The coder rarely loses precision (spec/uplink.md 5.5).
-    dropped = re.findall(
-        r"bytes: (\d+);", send(text=as_table(rows), status=None).stderr
-    )
-    assert sum(map(int, dropped)) <= len(rows) / 1000, dropped
+    assert count_split(rows) <= len(rows) / 1000, count_split(rows)
     wider = [[3 * value - 2 * c for value, c in zip(row, centres)] for row in corners]
-    assert "dropped" in send(text=as_table(wider), status=1).stderr
+    assert count_split(wider) > 0
 
 
 def thin_margins_are_reported_when_quiet(_):
@@ -256,9 +252,6 @@ def thin_margins_are_reported_when_quiet(_):
 
     assert "are split" in (text := warning(WEATHER))
     assert "takes 2 packets, so 19 % of such rows are lost" in text
-    assert "are dropped, so plan with --split yes" in warning(f"{WEATHER} --split no")
-    assert "can lower the payload" in warning("--columns 1,2,5,12 --split no")
-    assert warning("--columns 1,2,5,12 --split no --region eu868") == ""
     assert warning("--columns 1,2,5,12") == ""
     assert "cannot keep up at SF12" in warning(f"{WEATHER} --period 1m --region eu868")
 
@@ -270,12 +263,33 @@ def the_region_decides_and_options_override(_):
 
     timing, columns = schema("--payload 242 --region us915 --wait 5")
     assert timing.startswith("10m+3:split:silence:")
-    assert schema("--region none --wait 5")[0] == "10m+3:silence:1h"
-    assert schema("--region none --wait 5 --split yes")[0] == "10m+3:split:silence:1h"
-    assert schema("--payload 242 --wait 5 --split no")[1] == columns
+    assert schema("--region none --wait 5")[0] == "10m+3:split:silence:1h"
+    assert schema("--payload 242 --wait 5")[1] == columns
     assert (
         "31 days" in uplink("plan", "--columns 1 --period 1d --loss 0 -q", JENA).stderr
     )
+
+
+def forbidden_data_rates_are_refused(_):
+    def plan(options, status=0):
+        words = f"--columns 1 --loss 0 --learn 2700 --json --region {options}"
+        return uplink("plan", words, JENA, status=status)
+
+    for options, message in (
+        ("us915 --sf 10 --payload 242", "at most 11 bytes at SF10"),
+        ("us915 --sf 12 --payload 11", "forbids SF12"),
+        ("eu868 --sf 12 --payload 222", "at most 51 bytes at SF12"),
+        ("kr920 --sf 9 --payload 116", "at most 115 bytes at SF9"),
+        ("any --payload 243", "at most 242 bytes"),
+    ):
+        assert message in plan(options, 2).stderr, options
+    for options, factor in (
+        ("us915 --payload 11", 10), ("us915 --payload 12", 9),
+        ("us915 --payload 126", 7), ("eu868 --payload 11", 12),
+        ("eu868 --payload 52", 9), ("eu868 --payload 222", 8),
+        ("as923 --payload 115", 10), ("none --payload 255 --sf 12", 12),
+    ):
+        assert json.loads(plan(options).stdout)["spreading_factor"] == factor, options
 
 
 def send_keeps_the_stated_silence(_):
@@ -303,7 +317,6 @@ def an_overloaded_radio_is_reported(directory):
     plan = partial(uplink, "plan", f"-q {options}")
     assert plan("us915", JENA, "--period", "1m").stderr == ""
     assert "can impose" in plan("eu868", JENA, "--payload", "115").stderr
-    assert "cannot report" in plan("eu868", JENA, "--split", "no").stderr
     planned = re.search(r"allows 864 s.* drops (\S+) %", plan("eu868", JENA).stderr)
     firmware = Firmware(directory, f"{options} eu868")
     schema, rows = firmware.plan["schema"], weather()[:2700]
@@ -382,8 +395,9 @@ def cases():
     for case in (
         three_values_without_a_prior_arrive,
         the_widest_rows_arrive,
-        firmware_without_the_macro_sends_the_rows_that_fit,
+        firmware_that_does_not_split_sends_the_rows_that_fit,
         thin_margins_are_reported_when_quiet,
+        forbidden_data_rates_are_refused,
         send_keeps_the_stated_silence,
         the_region_decides_and_options_override,
         an_overloaded_radio_is_reported,

@@ -12,7 +12,7 @@ from functools import partial
 from pathlib import Path
 
 from uplink_cases import require, run_cases
-from uplink_targets import Target, execute, platforms
+from uplink_targets import Target, execute
 
 C, CXX = ["c99", "c11"], ["c++98", "c++11", "c++14", "c++17", "c++20"]
 COMPILERS = [
@@ -70,19 +70,6 @@ def compiles(target, limits, calls):
             assert not needed, f"the header needs a library: {needed}"
 
 
-def warns_of_split_without_the_macro(standard):
-    target = Target("gcc", [f"-std={standard}", "-c"])
-    sender = 'qres_uplink up = QRES_UPLINK("60s:split x", 15);'
-    compiles(target, "SPLIT=1", sender)
-    try:
-        compiles(target, "", sender)
-    except platforms.Failure as failure:
-        assert "QRES_UPLINK_SPLIT" in str(failure), failure
-    else:
-        raise AssertionError("there is no warning")
-    compiles(Target("gcc", [*target.flags, "-Wno-overflow"]), "", sender)
-
-
 def cases():
     variants = list(itertools.product(CALLS, LIMITS, ["-Os", "-O2", "-O0", "-O3"]))
     builds = [(c, [f"-std={s}", *flags]) for c, flags, all_ in COMPILERS for s in all_]
@@ -93,11 +80,8 @@ def cases():
             name = f"{compiler} {flags[0]} {level}, {calls}, {limits or 'defaults'}"
             yield name, partial(compiles, target, limits, CALLS[calls])
             if "--all" in sys.argv or index % 3 == 0:
-                split = partial(compiles, target, f"{limits} SPLIT=1", CALLS[calls])
-                yield f"{name}, splitting", split
-    for standard in ("c99", "c++17"):
-        warning = partial(warns_of_split_without_the_macro, standard)
-        yield f"gcc -std={standard} warns of :split without the macro", warning
+                whole = partial(compiles, target, f"{limits} SPLIT=0", CALLS[calls])
+                yield f"{name}, without splitting", whole
 
 
 if __name__ == "__main__":

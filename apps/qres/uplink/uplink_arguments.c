@@ -40,18 +40,47 @@ enum exit_code uplink_argument_loss(const struct options *options,
                            options->loss);
 }
 
+/* Without --sf, the fastest data rate decides. */
+static enum exit_code check_data_rate(const struct uplink_options *uplink,
+                                      enum planner_region region) {
+    unsigned factor = uplink->spreading_factor != 0 ? uplink->spreading_factor
+                                                    : PLANNER_SPREADING_MIN;
+    unsigned limit;
+
+    if (factor < PLANNER_SPREADING_MIN || factor > PLANNER_SPREADING_MAX) {
+        return say_usage("uplink", "invalid --sf value '%u': expected %d to %d",
+                         factor, PLANNER_SPREADING_MIN, PLANNER_SPREADING_MAX);
+    }
+    limit = planner_region_payload(region, factor);
+    if (limit == 0) {
+        return say_usage(
+            "uplink", "the region forbids SF%u; lower --sf, or check --region",
+            factor);
+    }
+    if (uplink->payload > limit) {
+        return say_usage(
+            "uplink",
+            "%s allows at most %u bytes at SF%u, not %u; lower --payload%s, or "
+            "give --region none for a link other than LoRaWAN",
+            region == PLANNER_ANY_REGION ? "LoRaWAN usually" : "the region",
+            limit, factor, uplink->payload,
+            factor != PLANNER_SPREADING_MIN ? " or --sf" : "");
+    }
+    return EXIT_CODE_DONE;
+}
+
 enum exit_code uplink_argument_firmware(const struct options *options,
+                                        enum planner_region region,
                                         const struct uplink_schema *schema,
                                         size_t column_count,
                                         struct planner_firmware *firmware) {
     const struct uplink_options *uplink = &options->uplink;
 
-    *firmware = (struct planner_firmware){
-        .payload = uplink->payload,
-        .rates =
-            uplink->rates != OPTION_NOT_GIVEN ? uplink->rates : firmware->rates,
-        .wait = uplink->wait,
-        .ring = uplink->ring};
+    region = uplink->region != OPTION_NOT_GIVEN ? uplink->region : region;
+    *firmware = (struct planner_firmware){.payload = uplink->payload,
+                                          .rates = planner_region_rates(region),
+                                          .wait = uplink->wait,
+                                          .ring = uplink->ring};
     if (firmware->payload < PLANNER_PAYLOAD_MIN) {
         return say_usage(
             "uplink", "invalid --payload value '%u': expected %d to %d",
@@ -69,7 +98,7 @@ enum exit_code uplink_argument_firmware(const struct options *options,
         firmware->wait = schema != NULL ? planner_stated_wait(schema, firmware)
                                         : PLANNER_WAIT_MAX;
     }
-    return EXIT_CODE_DONE;
+    return check_data_rate(uplink, region);
 }
 
 void uplink_say_silence(const struct uplink_schema *schema,

@@ -9,10 +9,6 @@
 #include "options.h"
 #include "planner.h"
 
-#define UPLINK_SPLIT_ADVICE                                                    \
-    "add :split to the schema, as in '60s+3:split temp', and define "          \
-    "QRES_UPLINK_SPLIT as 1 in the firmware"
-
 #define UPLINK_LOAD_ADVICE                                                     \
     "use a longer period, coarser steps, fewer columns, less parity or a "     \
     "larger --ring"
@@ -25,9 +21,10 @@ enum exit_code uplink_argument_loss(const struct options *options,
                                     double *loss);
 /*
  * Reads --payload, --wait, --ring and --region. `schema` may be NULL. Without
- * --region, `firmware->rates` keeps its value.
+ * --region, `region` applies.
  */
 enum exit_code uplink_argument_firmware(const struct options *options,
+                                        enum planner_region region,
                                         const struct uplink_schema *schema,
                                         size_t column_count,
                                         struct planner_firmware *firmware);

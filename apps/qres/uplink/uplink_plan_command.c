@@ -25,10 +25,6 @@ static enum exit_code read_schema(const struct options *options,
                          "remove it, or remove --%s",
                          options->period != NULL ? "period" : "step");
     }
-    if (options->uplink.split != PLANNER_SPLIT_AUTO) {
-        return say_usage("uplink", "--split applies to a proposed schema; "
-                                   "remove it, or remove --schema");
-    }
     request->schema = schema;
     return uplink_argument_schema(options, schema);
 }
@@ -36,10 +32,9 @@ static enum exit_code read_schema(const struct options *options,
 static enum exit_code read_request(const struct options *options,
                                    struct planner_request *request) {
     const struct uplink_options *uplink = &options->uplink;
-    unsigned rates =
-        uplink->rates != OPTION_NOT_GIVEN
-            ? uplink->rates
-            : PLANNER_RATE_SF12 | PLANNER_RATE_SF10 | PLANNER_RATE_DUTY;
+    enum planner_region region = uplink->region != OPTION_NOT_GIVEN
+                                     ? uplink->region
+                                     : PLANNER_ANY_REGION;
 
     *request = (struct planner_request){
         .steps = uplink->step,
@@ -49,13 +44,11 @@ static enum exit_code read_request(const struct options *options,
         .fit_rows = options->learn,
         .group = uplink->parity != OPTION_NOT_GIVEN ? uplink->parity
                                                     : PLANNER_ANY_GROUP,
-        .split = uplink->split,
         .fits_wait = uplink->wait == OPTION_NOT_GIVEN,
-        .firmware = {.rates = rates},
         .spreading_factor =
             uplink->spreading_factor != 0
                 ? uplink->spreading_factor
-                : planner_spreading_factor(uplink->payload, rates),
+                : planner_region_factor(region, uplink->payload),
         .loss = DEFAULT_LOSS,
         .burst = uplink->burst != 0 ? uplink->burst : DEFAULT_BURST,
         .trials = uplink->trials,
@@ -65,12 +58,6 @@ static enum exit_code read_request(const struct options *options,
                          "invalid --period value '%s': expected 1ms to 31d, "
                          "such as 30s or 10m",
                          options->period);
-    }
-    if (request->spreading_factor < PLANNER_SPREADING_MIN ||
-        request->spreading_factor > PLANNER_SPREADING_MAX) {
-        return say_usage("uplink", "invalid --sf value '%u': expected %d to %d",
-                         request->spreading_factor, PLANNER_SPREADING_MIN,
-                         PLANNER_SPREADING_MAX);
     }
     return uplink_argument_loss(options, &request->loss);
 }
@@ -143,8 +130,9 @@ enum exit_code run_uplink_plan(const struct options *options) {
         code = uplink_argument_table(options, request.schema, &table);
     }
     if (code == EXIT_CODE_DONE) {
-        code = uplink_argument_firmware(options, request.schema,
-                                        table.column_count, &request.firmware);
+        code = uplink_argument_firmware(options, PLANNER_ANY_REGION,
+                                        request.schema, table.column_count,
+                                        &request.firmware);
     }
     if (code == EXIT_CODE_DONE) {
         code = choose_period(options, &table, &request);

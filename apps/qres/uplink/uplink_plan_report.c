@@ -194,9 +194,6 @@ static void print_usage(const struct plan_report *report) {
     if (limits.room != PLANNER_DEFAULT_ROOM) {
         (void)printf("  #define QRES_UPLINK_ROOM %u\n", limits.room);
     }
-    if (report->plan->schema.splits) {
-        (void)printf("  #define QRES_UPLINK_SPLIT 1\n");
-    }
     (void)printf("  #include <qres_uplink.h>\n"
                  "  qres_uplink up = QRES_UPLINK(\"%s\", %u);\n",
                  text, report->plan->firmware.wait);
@@ -291,8 +288,8 @@ static void print_fit(const struct planner_plan *plan,
     if (full_count == plan->schema.column_count) {
         print_paragraph(
             "Any values fit one packet of %u bytes%s. Only an extreme row that "
-            "has waited for a busy radio may be %s.",
-            fit->payload, rate, plan->schema.splits ? "split" : "dropped");
+            "has waited for a busy radio may be split.",
+            fit->payload, rate);
         return;
     }
     print_paragraph("Values that fit one packet of %u bytes%s:", fit->payload,
@@ -311,9 +308,8 @@ static void print_fit(const struct planner_plan *plan,
                      format_range(column, fit->alone[i].low, fit->alone[i].high,
                                   ranges[2]));
     }
-    print_paragraph("Larger rows, and rare ones near these limits, are %s.",
-                    plan->schema.splits ? "sent in several packets"
-                                        : "dropped");
+    print_paragraph("Larger rows, and rare ones near these limits, are sent in "
+                    "several packets.");
 }
 
 static void print_limits(const struct planner_plan *plan) {
@@ -579,9 +575,8 @@ static void describe_margin(const struct planner_plan *plan,
 static void warn_of_margin(const struct plan_report *report) {
     const struct planner_plan *plan = report->plan;
     const struct planner_outcome *outcome = planner_plan_outcome(plan);
-    bool splits = plan->schema.splits;
     /* Pieces at a rate that the plan does not measure are no news. */
-    const struct planner_fit *fit = splits ? &plan->fit : &plan->slow_fit;
+    const struct planner_fit *fit = &plan->fit;
     char cause[256] = "no row is sure to fit";
 
     if (fit->has_any_row || fit->margin >= PLANNER_THIN_MARGIN) {
@@ -590,31 +585,19 @@ static void warn_of_margin(const struct plan_report *report) {
     if (fit->margin != 0) {
         describe_margin(plan, fit, cause, sizeof cause);
     }
-    if (splits) {
-        say("warning: thin margin at %u bytes: %s; larger rows are split, "
-            "which costs airtime (%.3g %% of the measured rows); a longer "
-            "sample, a larger --step or fewer --columns help",
-            fit->payload, cause, 100 * outcome->split_share);
-        if (report->request->loss > 0) {
-            say("warning: split rows are lost more often: a row that strays %d "
-                "times as far as the sample takes %u packets, so %.0f %% of "
-                "such rows are lost unless parity repairs them; use %sa larger "
-                "--payload",
-                PLANNER_THIN_MARGIN, fit->storm_pieces,
-                100 * (1 - pow(1 - report->request->loss, fit->storm_pieces)),
-                plan->schema.group != 1 ? "--parity 1 or " : "");
-        }
-        return;
+    say("warning: thin margin at %u bytes: %s; larger rows are split, "
+        "which costs airtime (%.3g %% of the measured rows); a longer "
+        "sample, a larger --step or fewer --columns help",
+        fit->payload, cause, 100 * outcome->split_share);
+    if (report->request->loss > 0) {
+        say("warning: split rows are lost more often: a row that strays %d "
+            "times as far as the sample takes %u packets, so %.0f %% of "
+            "such rows are lost unless parity repairs them; use %sa larger "
+            "--payload",
+            PLANNER_THIN_MARGIN, fit->storm_pieces,
+            100 * (1 - pow(1 - report->request->loss, fit->storm_pieces)),
+            plan->schema.group != 1 ? "--parity 1 or " : "");
     }
-    say("warning: thin margin at %u bytes%s: %s; larger rows are dropped, so "
-        "%s",
-        fit->payload,
-        fit->payload < plan->firmware.payload
-            ? ", to which the network can lower the payload (see --region)"
-            : "",
-        cause,
-        report->request->schema != NULL ? UPLINK_SPLIT_ADVICE
-                                        : "plan with --split yes");
 }
 
 static void warn_of_load(const struct plan_report *report) {
@@ -629,10 +612,8 @@ static void warn_of_load(const struct plan_report *report) {
     if (load->overflow_share > 0) {
         (void)snprintf(
             effect, sizeof effect,
-            "the sensor drops %.3g %% of the rows%s; " UPLINK_LOAD_ADVICE,
-            100 * load->overflow_share,
-            plan->schema.splits ? ""
-                                : ", and cannot report that without :split");
+            "the sensor drops %.3g %% of the rows; " UPLINK_LOAD_ADVICE,
+            100 * load->overflow_share);
     }
     say("warning: the radio cannot keep up at SF%u%s: the schema needs %.0f s "
         "of airtime per day, and %s, so %s",
@@ -766,9 +747,6 @@ void plan_report_json(const struct plan_report *report) {
     json_count(&json, "QRES_UPLINK_COLUMNS", limits.columns);
     json_count(&json, "QRES_UPLINK_RING", limits.ring);
     json_count(&json, "QRES_UPLINK_ROOM", limits.room);
-    if (plan->schema.splits) {
-        json_count(&json, "QRES_UPLINK_SPLIT", 1);
-    }
     json_close(&json, '}');
     json_exact(&json, "silence_s", silence_ns(plan, plan->firmware.wait) / 1e9);
     json_count(&json, "payload", request->firmware.payload);

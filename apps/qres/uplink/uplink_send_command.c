@@ -164,9 +164,9 @@ static enum exit_code run_sensor(const struct options *options,
             sensor->firmware.busy_factor, counts.overflow_rows);
     }
     if (counts.dropped_rows != 0) {
-        say("rows dropped because they do not fit in %u bytes: %" PRIu64 "; %s",
-            sensor->firmware.payload, counts.dropped_rows,
-            sensor->schema->splits ? "raise --payload" : UPLINK_SPLIT_ADVICE);
+        say("rows dropped because they exceed the largest frame: %" PRIu64
+            "; send fewer columns, or give them priors",
+            counts.dropped_rows);
     }
     return counts.dropped_rows + counts.overflow_rows != 0 ? EXIT_CODE_NO
                                                            : EXIT_CODE_DONE;
@@ -189,8 +189,8 @@ enum exit_code run_uplink_send(const struct options *options) {
         code = uplink_argument_loss(options, &loss);
     }
     if (code == EXIT_CODE_DONE) {
-        code = uplink_argument_firmware(options, &schema, schema.column_count,
-                                        &sensor.firmware);
+        code = uplink_argument_firmware(options, PLANNER_NO_REGION, &schema,
+                                        schema.column_count, &sensor.firmware);
     }
     if (code == EXIT_CODE_DONE &&
         planner_bounds_parse(options->bound, &schema, &sensor.firmware,
@@ -207,7 +207,7 @@ enum exit_code run_uplink_send(const struct options *options) {
         struct planner_firmware *firmware = &sensor.firmware;
 
         firmware->busy_factor =
-            planner_spreading_factor(firmware->payload, firmware->rates);
+            planner_region_factor(options->uplink.region, firmware->payload);
         firmware->ring =
             firmware->ring != 0 ? firmware->ring : PLANNER_DEFAULT_RING;
     }

@@ -208,11 +208,8 @@ static int evaluate_uplinks(const struct evaluation *evaluation,
     plan->ring = choose_ring(request, planner_plan_outcome(plan));
     if (result == QRES_OK && planner_plan_outcome(plan)->cost.bytes == 0) {
         return fault_set(evaluation->fault, QRES_E_ARG,
-                         "no row fits in %u bytes; %s, raise --payload, select "
-                         "fewer --columns or use a larger --step",
-                         request->firmware.payload,
-                         request->schema != NULL ? "add :split to the schema"
-                                                 : "plan with --split yes");
+                         "no row fits in the largest frame; select fewer "
+                         "--columns or use a larger --step");
     }
     return result;
 }
@@ -285,6 +282,7 @@ static int propose_columns(struct uplink_schema *schema,
                          table->column_count, UPLINK_COLUMN_COUNT_MAX);
     }
     schema->period_ns = request->period_ns;
+    schema->splits = true;
     schema->column_count = table->column_count;
     for (size_t i = 0; i < table->column_count; i++) {
         struct uplink_column *column = &schema->columns[i];
@@ -295,19 +293,11 @@ static int propose_columns(struct uplink_schema *schema,
     return planner_steps_parse(request->steps, table, schema, fault);
 }
 
-/* The group is not known yet, so its sequence number is allowed for. */
-static void choose_split(const struct planner_request *request,
-                         struct uplink_schema *schema) {
-    unsigned payload = planner_least_payload(&request->firmware) - 1;
-
-    schema->splits = request->split == PLANNER_SPLIT_AUTO
-                         ? !planner_fits_any_row(schema, payload) ||
-                               planner_can_overflow(schema, &request->firmware)
-                         : request->split == PLANNER_SPLIT_YES;
+static void widen_reaches(struct uplink_schema *schema) {
     for (size_t i = 0; i < schema->column_count; i++) {
         int32_t *reach = &schema->columns[i].prior.reach;
 
-        if (schema->splits && schema->column_count > SPLIT_COLUMN_COUNT &&
+        if (schema->column_count > SPLIT_COLUMN_COUNT &&
             *reach < SPLIT_REACH_MIN) {
             *reach = SPLIT_REACH_MIN;
         }
@@ -357,7 +347,7 @@ int planner_plan_make(struct planner_plan *plan,
         rows.count = plan->fitted_rows;
         result =
             planner_prior_fit(&plan->schema, &rows, &plan->firmware, fault);
-        choose_split(request, &plan->schema);
+        widen_reaches(&plan->schema);
     }
     if (result == QRES_OK) {
         const struct evaluation evaluation = {

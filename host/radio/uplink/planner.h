@@ -152,10 +152,7 @@ struct planner_fit {
     struct planner_range alone[UPLINK_COLUMN_COUNT_MAX];
 };
 
-/*
- * The longest time between two data frames, as the wait and the radio limit it.
- * Without `:split`, it assumes that the rows fit.
- */
+/* The longest time between two data frames, as wait and radio limit it. */
 double planner_silence_ns(const struct uplink_schema *schema,
                           const struct planner_firmware *firmware);
 /* The wait, or less if the ring or a packet is always full before it ends. */
@@ -196,8 +193,23 @@ struct planner_load {
     double overflow_share; /* of the rows, which a full ring drops */
 };
 
-/* The factor at which a network usually limits payloads to this size. */
-unsigned planner_spreading_factor(unsigned payload_size, unsigned rates);
+/* Regions with the same limits share a value. */
+enum planner_region {
+    PLANNER_NO_REGION, /* not LoRaWAN */
+    PLANNER_EU868,
+    PLANNER_IN865,
+    PLANNER_US915,
+    PLANNER_AU915,
+    PLANNER_AS923,
+    PLANNER_ANY_REGION
+};
+
+/* The region's PLANNER_RATE_* flags. */
+unsigned planner_region_rates(enum planner_region region);
+/* The largest payload at a factor from 7 to 12; 0 if the region forbids it. */
+unsigned planner_region_payload(enum planner_region region, unsigned factor);
+/* The slowest factor with the tightest limit that the payload still meets. */
+unsigned planner_region_factor(enum planner_region region, unsigned payload);
 
 /* ==== Planner (planner.c) ================================================= */
 
@@ -210,8 +222,6 @@ unsigned planner_spreading_factor(unsigned payload_size, unsigned rates);
 #define PLANNER_SPLIT_MIN   400    /* rows, to fit to one half only */
 #define PLANNER_ANY_GROUP   UINT32_MAX
 
-enum planner_split { PLANNER_SPLIT_AUTO, PLANNER_SPLIT_YES, PLANNER_SPLIT_NO };
-
 struct planner_request {
     const struct uplink_schema *schema; /* to evaluate; NULL: propose one */
     const char *steps;  /* see planner_steps_parse(); NULL: lossless */
@@ -219,8 +229,7 @@ struct planner_request {
     int64_t period_ns;  /* of a proposed schema */
     size_t fit_rows; /* that are not measured; 0: half, or none with `schema` */
     uint32_t group; /* or PLANNER_ANY_GROUP: the schema's, or as `loss` needs */
-    enum planner_split split; /* of a proposed schema */
-    bool fits_wait;           /* to the sample, because none was given */
+    bool fits_wait; /* to the sample, because none was given */
     struct planner_firmware firmware;
     unsigned spreading_factor;
     double loss;

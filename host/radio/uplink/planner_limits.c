@@ -206,7 +206,7 @@ unsigned planner_effective_wait(const struct uplink_schema *schema,
 struct busy_periods {
     double packet;
     double parity;
-    double before_data; /* a schema frame, or all pieces but the last */
+    double before_data; /* all pieces but the last */
 };
 
 double planner_pause_ms(unsigned rates, double airtime_ms) {
@@ -224,14 +224,11 @@ static void add_rate(const struct uplink_schema *schema,
                    (double)schema->period_ns;
     double marked = longest_frame_size(schema) + MARK_SIZE +
                     ceil(planner_number_bits(HIGH_MAX) / 8);
-    double data = marked > payload ? 2 : 1;
+    double data = count_pieces(REPORT_SIZE + marked, payload);
     double parity = schema->group != 0;
 
     pause = polls_once ? ceil(pause) : pause;
-    if (schema->splits) {
-        data = count_pieces(REPORT_SIZE + marked, payload);
-        parity *= fmax(data, room > payload ? count_pieces(room, payload) : 1);
-    }
+    parity *= fmax(data, room > payload ? count_pieces(room, payload) : 1);
     busy->packet = fmax(busy->packet, pause);
     busy->parity = fmax(busy->parity, parity * pause);
     busy->before_data = fmax(busy->before_data, (data - 1) * pause);

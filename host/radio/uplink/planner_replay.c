@@ -46,18 +46,60 @@ double planner_airtime_ms(size_t payload_size, unsigned spreading_factor) {
     return ldexp(symbols, (int)spreading_factor) / BANDWIDTH_KHZ;
 }
 
-/* The limits are those of EU868, except for US915 and its 11 bytes. */
-unsigned planner_spreading_factor(unsigned payload_size, unsigned rates) {
-    if (payload_size <= PLANNER_SF10_PAYLOAD) {
-        return 10;
+#define FACTOR_COUNT (PLANNER_SPREADING_MAX - PLANNER_SPREADING_MIN + 1)
+
+/*
+ * The largest application payloads of LoRaWAN's regional parameters (RP002),
+ * at 125 kHz and without a repeater, from SF7 to SF12; 0: forbidden. A dwell
+ * time limits a packet to 400 ms, and some networks can turn it on.
+ */
+static const struct {
+    unsigned rates;
+    uint8_t payloads[2][FACTOR_COUNT]; /* without a dwell time, and with one */
+} lorawan_regions[] = {
+    [PLANNER_EU868] = {PLANNER_RATE_SF12 | PLANNER_RATE_DUTY,
+                       {{242, 242, 115, 51, 51, 51}}},
+    [PLANNER_IN865] = {PLANNER_RATE_SF12, {{242, 242, 115, 51, 51, 51}}},
+    [PLANNER_US915] = {PLANNER_RATE_SF10, {{0}, {242, 125, 53, 11}}},
+    [PLANNER_AU915] = {PLANNER_RATE_SF12 | PLANNER_RATE_SF10,
+                       {{242, 242, 115, 51, 51, 51}, {242, 125, 53, 11}}},
+    [PLANNER_AS923] = {PLANNER_RATE_SF12 | PLANNER_RATE_SF10 |
+                           PLANNER_RATE_DUTY,
+                       {{242, 242, 115, 115, 51, 51}, {242, 125, 53, 11}}},
+    [PLANNER_ANY_REGION] = {PLANNER_RATE_SF12 | PLANNER_RATE_SF10 |
+                                PLANNER_RATE_DUTY,
+                            {{242, 242, 115, 51, 51, 51}, {242, 125, 53, 11}}}};
+
+unsigned planner_region_rates(enum planner_region region) {
+    return lorawan_regions[region].rates;
+}
+
+unsigned planner_region_payload(enum planner_region region, unsigned factor) {
+    unsigned at = factor - PLANNER_SPREADING_MIN;
+    unsigned plain = lorawan_regions[region].payloads[0][at];
+
+    if (region == PLANNER_NO_REGION) {
+        return UPLINK_FRAME_MAX;
     }
-    if (rates == PLANNER_RATE_SF10) {
-        return payload_size <= 53 ? 9 : payload_size <= 125 ? 8 : 7;
+    return plain != 0 ? plain : lorawan_regions[region].payloads[1][at];
+}
+
+unsigned planner_region_factor(enum planner_region region, unsigned payload) {
+    unsigned factor = PLANNER_SPREADING_MIN;
+    unsigned tightest = UPLINK_FRAME_MAX;
+
+    region = region != PLANNER_NO_REGION ? region : PLANNER_ANY_REGION;
+    for (unsigned at = 0; at < FACTOR_COUNT; at++) {
+        for (unsigned dwell = 0; dwell < 2; dwell++) {
+            unsigned limit = lorawan_regions[region].payloads[dwell][at];
+
+            if (payload <= limit && limit <= tightest) {
+                tightest = limit;
+                factor = PLANNER_SPREADING_MIN + at;
+            }
+        }
     }
-    if (payload_size <= PLANNER_SF12_PAYLOAD) {
-        return 12;
-    }
-    return payload_size <= 115 ? 9 : 7;
+    return factor;
 }
 
 /* A column with missing values needs one more integer to mark them. */

@@ -12,7 +12,6 @@
 #define QRES_UPLINK_COLUMNS 32
 #define QRES_UPLINK_RING    30000
 #define QRES_UPLINK_ROOM    255
-#define QRES_UPLINK_SPLIT   1
 #include "bound_list.h"
 #include "planner.h"
 #include "qres_uplink.h"

@@ -26,7 +26,6 @@ struct uplink_rows {
     unsigned number_bits; /* 8 to 15, or 32 if the frame is marked */
     uint32_t age;         /* of the last row when it was sent, in periods */
     size_t count;
-    bool is_splitting; /* its mark is that of firmware that can split */
     /* Oldest row first; a row has the schema's number of columns. */
     int32_t values[UPLINK_ROW_COUNT_MAX * UPLINK_COLUMN_COUNT_MAX];
 };
@@ -157,7 +156,6 @@ struct uplink_device {
 struct uplink_receiver {
     struct uplink_receiver_config config;
     struct uplink_schema *schemas[UPLINK_CHECK_COUNT]; /* by check byte */
-    bool joins_pieces; /* one of them has `:split` */
     size_t device_max;
     ARRAY(struct uplink_device *) devices; /* sorted by name */
     size_t waiting_count;
@@ -615,8 +613,8 @@ void uplink_notice_unset_clock(const struct uplink_receiver *receiver,
                                const struct uplink_device *device);
 void uplink_notice_dropping(const struct uplink_receiver *receiver,
                             const struct uplink_device *device);
-void uplink_notice_unsplit(const struct uplink_receiver *receiver,
-                           const struct uplink_device *device);
+void uplink_notice_excess_columns(const struct uplink_receiver *receiver,
+                                  const struct uplink_device *device);
 /* `device` came with the name of `first`, but is another one. */
 void uplink_notice_namesake(const struct uplink_receiver *receiver,
                             const struct uplink_device *device,

@@ -256,6 +256,5 @@ int uplink_decode(const struct uplink_schema *schema, struct qres_cell frame,
     hash = uplink_hash(schema->hash, frame.text, header_size);
     hash = uplink_hash(hash, reader.body.text, reader.body.size);
     hash = hash >> 16 ^ qres_load16(mark + 1);
-    rows->is_splitting = schema->splits && hash == 1;
-    return hash == 0 || rows->is_splitting ? QRES_OK : QRES_E_CHECKSUM;
+    return hash <= schema->splits ? QRES_OK : QRES_E_CHECKSUM;
 }

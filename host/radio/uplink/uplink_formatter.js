@@ -200,14 +200,8 @@ function qresLittleEndian(bytes) {
   }, 0);
 }
 
-// Splitting firmware inverts the lowest bit of a checksum or hash (2.3).
-function qresMatches(schema, expected, found, warnings) {
-  if (schema.splits && found === expected) {
-    warnings.push(
-      "the firmware drops rows that exceed a packet; build it with " +
-        "#define QRES_UPLINK_SPLIT 1"
-    );
-  }
+// Firmware may invert the lowest bit of a checksum or hash (2.3).
+function qresMatches(schema, expected, found) {
   return found === expected || (found ^ expected) === schema.splits;
 }
 
@@ -240,8 +234,7 @@ function qresDecodeFrame(schema, bytes, warnings) {
       qresMatches(
         schema,
         qresHash(schema.hash, bytes.slice(0, headerSize).concat(body)) >>> 16,
-        qresLittleEndian(bytes.slice(headerSize + 1, headerSize + 3)),
-        warnings
+        qresLittleEndian(bytes.slice(headerSize + 1, headerSize + 3))
       ),
       "its checksum is wrong"
     );
@@ -315,9 +308,17 @@ function qresMakeData(schema, frame, arrivalMs) {
 function qresCheckSchema(bytes, warnings) {
   var hash = qresLittleEndian(bytes.slice(1));
   var isKnown = QRES_SCHEMAS.some(function (schema) {
-    return qresMatches(schema, schema.hash, hash, warnings);
+    return qresMatches(schema, schema.hash, hash);
+  });
+  var hasExcess = QRES_SCHEMAS.some(function (schema) {
+    return qresMatches(schema, schema.hash, (hash ^ 2) >>> 0);
   });
 
+  if (hasExcess) {
+    return {
+      errors: ["the schema has more columns than QRES_UPLINK_COLUMNS allows"]
+    };
+  }
   if (isKnown) {
     return { data: { rows: [] }, warnings: warnings };
   }
@@ -330,14 +331,7 @@ function qresCheckSchema(bytes, warnings) {
 }
 
 function qresIsPiece(bytes) {
-  return (
-    bytes[0] === 0 &&
-    bytes.length >= 3 &&
-    bytes.length !== 5 &&
-    QRES_SCHEMAS.some(function (schema) {
-      return schema.splits;
-    })
-  );
+  return bytes[0] === 0 && bytes.length >= 3 && bytes.length !== 5;
 }
 
 // Returns the frame if the piece is a whole message, or else no bytes (2.2).

@@ -124,11 +124,9 @@ void uplink_notice_dropping(const struct uplink_receiver *receiver,
            "send; " UPLINK_DROPPING_REMEDY);
 }
 
-void uplink_notice_unsplit(const struct uplink_receiver *receiver,
-                           const struct uplink_device *device) {
-    report(receiver, device, NULL,
-           "cannot split frames although its schema has :split, so it drops "
-           "any row that exceeds a packet; " UPLINK_UNSPLIT_REMEDY);
+void uplink_notice_excess_columns(const struct uplink_receiver *receiver,
+                                  const struct uplink_device *device) {
+    report(receiver, device, NULL, "sends no rows: " UPLINK_EXCESS_TEXT);
 }
 
 void uplink_notice_namesake(const struct uplink_receiver *receiver,

@@ -129,17 +129,12 @@ static int wait_for_other_schema(struct uplink_receiver *receiver,
     return result;
 }
 
-/* Firmware that can split inverts the lowest bit. */
-static bool is_hash_of(const struct uplink_schema *schema, uint32_t hash) {
-    return schema != NULL && (schema->hash ^ hash) <= schema->splits;
-}
+/* Firmware inverts bit 0 to confirm `:split`, and bit 1 if it cannot send. */
+#define EXCESS_COLUMNS_BIT 2u
 
-static void note_firmware(const struct uplink_receiver *receiver,
-                          struct uplink_device *device, bool cannot_split) {
-    if (cannot_split && !device->stats.cannot_split) {
-        uplink_notice_unsplit(receiver, device);
-    }
-    device->stats.cannot_split = cannot_split;
+static bool is_hash_of(const struct uplink_schema *schema, uint32_t hash) {
+    return schema != NULL &&
+           ((schema->hash ^ hash) & ~EXCESS_COLUMNS_BIT) <= schema->splits;
 }
 
 static int accept_schema_frame(struct uplink_receiver *receiver,
@@ -147,6 +142,7 @@ static int accept_schema_frame(struct uplink_receiver *receiver,
                                struct uplink_entry *entry, uint32_t hash) {
     uint8_t check = uplink_check_byte(hash);
     const struct uplink_schema *schema = receiver->schemas[check];
+    bool has_excess;
 
     if (!is_hash_of(schema, hash)) {
         device->wrong_check = schema != NULL ? check : device->wrong_check;
@@ -154,8 +150,12 @@ static int accept_schema_frame(struct uplink_receiver *receiver,
     }
     device->wrong_check =
         device->wrong_check != check ? device->wrong_check : 0;
-    device->announced_check = check;
-    note_firmware(receiver, device, schema->splits && schema->hash == hash);
+    has_excess = ((schema->hash ^ hash) & EXCESS_COLUMNS_BIT) != 0;
+    if (has_excess && !device->stats.has_excess_columns) {
+        uplink_notice_excess_columns(receiver, device);
+    }
+    device->stats.has_excess_columns = has_excess;
+    device->announced_check = has_excess ? 0 : check;
     free(entry);
     return QRES_OK;
 }
@@ -209,8 +209,7 @@ static int accept_frame(struct uplink_receiver *receiver,
         device->announced_check = 0;
     }
     if (result == QRES_OK && uplink_has(entry, UPLINK_MARKED)) {
-        note_firmware(receiver, device,
-                      schema->splits && !receiver->rows.is_splitting);
+        device->stats.has_excess_columns = false;
     }
     RETURN_IF_ERROR(result == QRES_OK ? uplink_place(receiver, device, entry)
                                       : accept_parity(device, entry));
@@ -221,16 +220,10 @@ static int accept_frame(struct uplink_receiver *receiver,
     return QRES_OK;
 }
 
-/* Without a schema that splits, a piece waits like any unknown frame. */
-static bool is_piece(const struct uplink_receiver *receiver,
-                     const struct uplink_entry *entry) {
-    return receiver->joins_pieces && uplink_is_piece(uplink_bytes(entry));
-}
-
 static int accept_packet(struct uplink_receiver *receiver,
                          struct uplink_device *device,
                          struct uplink_entry *entry) {
-    if (is_piece(receiver, entry)) {
+    if (uplink_is_piece(uplink_bytes(entry))) {
         RETURN_IF_ERROR(uplink_join_piece(device, entry, &entry));
     }
     return entry != NULL ? accept_frame(receiver, device, entry) : QRES_OK;
@@ -305,8 +298,7 @@ static bool is_valid(struct uplink_receiver *receiver,
     if (schema != NULL) {
         return uplink_decode(schema, packet, &receiver->rows) == QRES_OK;
     }
-    schema = receiver->schemas[uplink_piece_check(packet)];
-    return schema != NULL && schema->splits;
+    return receiver->schemas[uplink_piece_check(packet)] != NULL;
 }
 
 /* A valid frame may replace a device that has never sent a row. */
@@ -613,7 +605,7 @@ static int release_frames(struct uplink_receiver *receiver,
         uint8_t check = check_of(waiting->items[i]);
 
         are_all_known &=
-            is_piece(receiver, waiting->items[i]) ||
+            uplink_is_piece(uplink_bytes(waiting->items[i])) ||
             (is_changed[check] && receiver->schemas[check] != NULL);
     }
     if (are_all_known) { /* they were not foreign, unless they fail to decode */
@@ -625,8 +617,9 @@ static int release_frames(struct uplink_receiver *receiver,
         uint8_t check = check_of(entry);
 
         receiver->waiting_count--;
-        /* Release 0.4 let all schema frames wait. */
-        if (is_piece(receiver, entry) || is_known_hash(receiver, entry) ||
+        /* Earlier releases let schema frames and pieces wait. */
+        if (uplink_is_piece(uplink_bytes(entry)) ||
+            is_known_hash(receiver, entry) ||
             (receiver->schemas[check] != NULL && is_changed[check])) {
             entry->flags &= UPLINK_UNSTAMPED | UPLINK_MISDATED |
                             UPLINK_COUNTED | UPLINK_JOINED;
@@ -678,7 +671,6 @@ int uplink_receiver_configure(struct uplink_receiver *receiver,
                               size_t device_max, struct fault *fault) {
     struct uplink_schema *others[UPLINK_CHECK_COUNT] = {0};
     bool is_changed[UPLINK_CHECK_COUNT] = {false};
-    bool splits = false;
     int result = parse_schemas(schemas, schema_count, others, fault);
 
     if (result != QRES_OK) {
@@ -691,12 +683,10 @@ int uplink_receiver_configure(struct uplink_receiver *receiver,
         is_changed[check] = old == NULL || others[check] == NULL
                                 ? old != others[check]
                                 : strcmp(old->text, others[check]->text) != 0;
-        splits |= others[check] != NULL && others[check]->splits;
     }
     store_before_change(receiver, is_changed);
     result = uplink_receiver_flush(receiver, fault);
     receiver->device_max = device_max != 0 ? device_max : UPLINK_DEVICE_COUNT;
-    receiver->joins_pieces = splits;
     free_schemas(receiver->schemas);
     memcpy(receiver->schemas, others, sizeof others);
     for (size_t i = 0; i < receiver->devices.count; i++) {

@@ -85,9 +85,9 @@ struct uplink_doubt {
     "add the exact schema text of its firmware with --schema, then reload"
 #define UPLINK_SILENCE_REMEDY                                                  \
     "shorten the firmware's wait, or correct :silence in the schema"
-#define UPLINK_UNSPLIT_REMEDY                                                  \
-    "update qres_uplink.h, and #define QRES_UPLINK_SPLIT 1 before including "  \
-    "it"
+#define UPLINK_EXCESS_TEXT                                                     \
+    "the schema has more columns than the firmware allows; define "            \
+    "QRES_UPLINK_COLUMNS as their number before including qres_uplink.h"
 
 struct uplink_receiver_config {
     /* Receives each row once, with the tag `device` and its own time. */
@@ -127,7 +127,7 @@ struct uplink_device_stats {
     int64_t period_ns; /* as measured; 0 before the first row */
     uint64_t period_changes;
     bool is_unverified; /* only a check byte tells its newest rows' schema */
-    bool cannot_split;  /* its schema has `:split`, but its firmware does not */
+    bool has_excess_columns; /* its firmware cannot send its schema */
 };
 
 struct uplink_receiver;

@@ -49,7 +49,7 @@ struct uplink_schema {
     uint32_t hash; /* of the text */
     uint8_t check; /* the first byte of its frames; never 0 */
     uint8_t group; /* data frames per parity frame; 0: no parity */
-    bool splits;   /* `:split`: a frame may be sent in several packets */
+    bool splits;   /* `:split`: the sender reports all dropped rows */
     int64_t period_ns;
     int64_t silence_ns;  /* `:silence:`: between two data frames; 0: unknown */
     bool has_clock;      /* a column named `time` gives each row its time */

@@ -155,7 +155,8 @@ static void transfer_device(struct transfer *io, struct uplink_device *device) {
             integer(io, stats->last_drop_ns, 0, UPLINK_TIME_MAX_NS);
         device->piece_position =
             integer(io, device->piece_position, -POSITION_MAX, POSITION_MAX);
-        stats->cannot_split = natural(io, stats->cannot_split, 1) != 0;
+        stats->has_excess_columns =
+            natural(io, stats->has_excess_columns ? 2 : 0, 2) == 2;
         stats->last_slow_ns =
             integer(io, stats->last_slow_ns, 0, UPLINK_TIME_MAX_NS);
     }

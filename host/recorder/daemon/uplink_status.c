@@ -109,7 +109,7 @@ static void write_device(const struct uplink_device_stats *stats,
                        (uint64_t)(stats->period_ns + 500000) / 1000000);
     write_doubt(&stats->last_doubt, json);
     json_bool(json, "schema_unverified", stats->is_unverified);
-    json_bool(json, "cannot_split", stats->cannot_split);
+    json_bool(json, "has_excess_columns", stats->has_excess_columns);
     json_close(json, '}');
 }
 
@@ -145,8 +145,9 @@ static bool drops_rows(const struct uplink_device_stats *stats) {
 }
 
 /* A device that was taken away must not keep the alert active. */
-static bool cannot_split(const struct uplink_device_stats *stats) {
-    return stats->cannot_split && is_recent(stats->last_frame_ns, 7 * DAY_S);
+static bool has_excess_columns(const struct uplink_device_stats *stats) {
+    return stats->has_excess_columns &&
+           is_recent(stats->last_frame_ns, 7 * DAY_S);
 }
 
 /* With bounds, the next long silence may be days away. */
@@ -180,11 +181,9 @@ static const struct problem {
      "--series 'STREAM{device=NAME} alerts=off'",
      "The frames of all sensors can be decoded",
      "no watched device sends frames of an unknown schema"},
-    {cannot_split, "uplink:unsplit", "A sensor's firmware cannot split frames",
-     "the schema has :split, but the firmware drops any row that exceeds a "
-     "packet; " UPLINK_UNSPLIT_REMEDY,
-     "The firmware of all sensors suits their schemas",
-     "no active device has a :split schema and firmware that cannot split"},
+    {has_excess_columns, "uplink:columns", "A sensor cannot send its readings",
+     UPLINK_EXCESS_TEXT, "The firmware of all sensors suits their schemas",
+     "no active device reports too many columns"},
     {is_slow, "uplink:silence", "A sensor is silent for longer than it states",
      "its frames are further apart than the :silence of its schema, so it may "
      "be reported offline by mistake; " UPLINK_SILENCE_REMEDY,
@@ -236,6 +235,9 @@ void uplink_status_review(const struct source_set *set, struct hook *hook) {
     for (size_t i = 0; i < sizeof problems / sizeof *problems; i++) {
         review_problem(&problems[i], set, hook);
     }
+    /* The state of release 0.7 may contain this alert. */
+    unprotected_end(hook, "uplink:unsplit", "Splitting is no longer checked",
+                    "a current qres_uplink.h splits rows by default");
 }
 
 /* ---- metrics ------------------------------------------------------------ */

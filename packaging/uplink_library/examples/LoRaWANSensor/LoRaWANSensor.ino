@@ -2,7 +2,6 @@
 // Set the radio, pins, region and keys below. RadioLib's LoRaWAN notes explain
 // how to keep the join nonces across resets, which a deployed device must do.
 #define QRES_UPLINK_COLUMNS 2
-#define QRES_UPLINK_SPLIT 1
 #include <RadioLib.h>
 #include <qres_uplink.h>
 
@@ -13,7 +12,7 @@ const uint64_t JOIN_EUI = 0, DEV_EUI = 0;
 const uint8_t NWK_KEY[16] = {0}, APP_KEY[16] = {0};
 
 // A row every minute, parity after 3 packets; a row waits at most 15 periods.
-// With ":split", rows fit any data rate, and the recorder learns of dropped ones.
+// Rows are split to fit any data rate, and the recorder learns of dropped ones.
 // The silence covers 16 periods and the pauses after two packets at SF12.
 qres_uplink up = QRES_UPLINK("60s+3:split:silence:30m a0 a1", 15);
 uint32_t sampled_ms, sent_ms;

@@ -2,7 +2,6 @@
 // the same methods. Datagrams are not authenticated: use a trusted network.
 #define QRES_UPLINK_COLUMNS 2  // these two limits leave an Uno enough RAM
 #define QRES_UPLINK_RING 128
-#define QRES_UPLINK_SPLIT 1
 #include <Ethernet.h>
 #include <qres_uplink.h>
 
@@ -12,8 +11,8 @@ const uint16_t PORT = 5150;
 EthernetUDP udp;
 
 // A row every 10 s, parity after 3 packets; a row waits at most 60 periods,
-// unless a pin has moved by more than 8. With ":split", no row is too large,
-// and the recorder learns of dropped ones.
+// unless a pin has moved by more than 8. No row is too large, and
+// the recorder learns of dropped ones.
 qres_uplink up = QRES_UPLINK("10s+3:split:silence:11m a0 a1", 60);
 const uint32_t BOUNDS[] = {8, 8};
 uint32_t sampled_ms;
