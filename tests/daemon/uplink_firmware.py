@@ -28,7 +28,9 @@ NEW = "10m+2 n=0,30,4,1024 temp/100=0,28,18,400 hum/100 pressure/100=99000 wind/
 
 def build_firmware(directory):
     source = ROOT / "tests/uplink/scripted_sensor.c"
-    return CPU.build(source, directory / "firmware", "QRES_UPLINK_ROOM=115")
+    # Each packet is a frame here. test_host_uplink_links.c loses pieces.
+    limits = "QRES_UPLINK_ROOM=115", "QRES_UPLINK_SPLIT=0"
+    return CPU.build(source, directory / "firmware", *limits)
 
 
 def reading(index, schema):
