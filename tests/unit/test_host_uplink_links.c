@@ -41,6 +41,7 @@ struct link_case {
     bool polls_late;   /* with `splits`: also between two samples */
     bool splits;       /* the schema has `:split`, and some values are huge */
     bool only_silence; /* with `splits`: the schema has `:silence` instead */
+    bool is_plain;     /* with `splits`: the schema has neither */
     double duty;       /* with `splits`: percent of the time at SF12; 0: all */
     unsigned jam; /* with `splits`: mean rows between outages of the radio */
 
@@ -115,6 +116,9 @@ static const struct link_case cases[] = {
     {"split, changing payload, late polls", .splits = true, .group = 3,
      .wait = 15, .duty = 1, .jam = 500, .polls_late = true, .may_doubt = true,
      .error_max = 1.1},
+    {"plain schema, changing payload, late polls", .splits = true,
+     .is_plain = true, .group = 3, .wait = 15, .duty = 1, .jam = 500,
+     .polls_late = true, .may_doubt = true, .error_max = 1.1},
     {"silence, late polls", .splits = true, .only_silence = true, .group = 1,
      .room = 20, .wait = 3, .duty = 1, .polls_late = true, .error_max = 1.1},
     {"split, jammed, slow clock", .splits = true, .group = 2, .wait = 3,
@@ -566,9 +570,9 @@ static void test_link(void **state) {
     (void)snprintf(run.schema, sizeof run.schema,
                    link->group != 0 ? "60s+%u" : "60s", link->group);
     (void)snprintf(strchr(run.schema, '\0'), 48, "%s i=0,34,2,1024 v=0,52,38",
-                   link->only_silence ? ":silence:1h"
-                   : link->splits     ? ":split"
-                                      : "");
+                   link->only_silence                ? ":silence:1h"
+                   : link->splits && !link->is_plain ? ":split"
+                                                     : "");
     assert_int_equal(uplink_schema_parse(run.schema, &run.parsed, &fault), 0);
     for (uint64_t seed = 1; seed <= count; seed++) {
         struct uplink_device_stats stats;

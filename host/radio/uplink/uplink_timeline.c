@@ -143,18 +143,19 @@ static bool is_evidence(const struct uplink_boot *boot, size_t index) {
 
 /*
  * A radio at its duty cycle sends at any time between two samples. That phase
- * must not pass for drift. Schemas of release 0.6 keep their timestamps.
+ * must not pass for drift. Senders of release 0.6 keep their timestamps.
  */
 static bool has_queue(const struct uplink_boot *boot) {
-    bool has_options = boot->schema->splits || boot->schema->silence_ns != 0;
+    bool may_queue = boot->schema->splits || boot->schema->silence_ns != 0;
+    bool has_waited = false;
 
     for (size_t i = boot->count;
-         has_options && i-- != 0 && i + EVIDENCE_COUNT >= boot->count;) {
-        if (boot->entries[i]->age > 1) {
-            return true;
-        }
+         i-- != 0 && i + EVIDENCE_COUNT >= boot->count;) {
+        may_queue |=
+            uplink_has(boot->entries[i], UPLINK_JOINED | UPLINK_COUNTED);
+        has_waited |= boot->entries[i]->age > 1;
     }
-    return false;
+    return may_queue && has_waited;
 }
 
 static struct evidence gather(const struct uplink_pending *pending) {
