@@ -112,7 +112,8 @@ def split_script(seed):
     """The same for a splitting sender, which may stop between any two pieces."""
     rng = random.Random(seed)
     timing, *entries = draw_schema(rng).split(" ")
-    text = " ".join([timing + ":split" * (seed % 4 == 0), *entries[: rng.choice([3, 23])]])
+    timing += ":split" if seed % 4 == 0 else ""
+    text = " ".join([timing, *entries[: rng.choice([3, 23])]])
     wait = rng.choice([0, 3, 15, 1000])
     sender = uplink.SplittingSender(text, wait, room=255, columns=32)
     schema, joiner, rows, received = sender.schema, uplink.Joiner(), [], 0
