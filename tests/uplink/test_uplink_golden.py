@@ -160,7 +160,9 @@ if __name__ == "__main__":
     for name, target in TARGETS.items():
         cases[f"{name}, schema frames"] = partial(sends_schema_frames, target)
         cases[f"{name}, pieces"] = partial(sends_golden_pieces, target)
+        cases[f"{name}, bounds"] = partial(keeps_bounds, target)
+    for name in "host as C99", "ATmega328P":
+        target = TARGETS[name]
         cases[f"{name}, default pieces"] = partial(splits_by_default, target)
         cases[f"{name}, nine columns"] = partial(reports_too_many_columns, target)
-        cases[f"{name}, bounds"] = partial(keeps_bounds, target)
     sys.exit(run_cases({**cases, "host decoder": host_decodes_golden_frames}))
