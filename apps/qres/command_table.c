@@ -366,8 +366,8 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "back up a recorder's state directory while it runs" POSIX_NOTE,
          "Copies the state directory to the directory BACKUP, with every row "
          "that was acknowledged before the command began. If BACKUP is an "
-         "earlier backup, only changed files are copied, and deleted data is "
-         "removed. An interrupted update leaves a backup that can be "
+         "earlier backup, only changed files are copied, and deleted rows are "
+         "kept for 30 days. An interrupted update leaves a backup that can be "
          "restored.\n"
          "Exits with status 1 if the state directory is damaged or has lost "
          "data. An earlier backup then stays unchanged.",
@@ -380,7 +380,8 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          "status 1 if a file is damaged or missing.\n"
          "With MEASUREMENT, --database, --from or --to, it instead adds the "
          "selected rows that the state directory lacks, also while the "
-         "recorder is running. Existing rows are not changed. Exits with "
+         "recorder is running. Existing rows are not changed. MEASUREMENT and "
+         "--database also find the deleted rows that BACKUP keeps. Exits with "
          "status 1 if BACKUP has no such rows.",
          1, 2,
          "qres restore --state restored copy\n"

@@ -515,6 +515,10 @@ static const struct cli_option last_option_table[] = {
     {"verify", NULL, NULL,
      "also read the earlier backup, and copy its damaged files again",
      FIELD(check), KNOWN_BY(BACKUP), 0, OPTION_FLAG},
+    {"discard-previous", NULL, NULL,
+     "erase all deleted rows from the backup now, instead of keeping them for "
+     "30 days",
+     FIELD(discard_previous), KNOWN_BY(BACKUP), 0, OPTION_FLAG},
     {"force", NULL, NULL, "continue in spite of damaged or missing data",
      FIELD(force), KNOWN_BY(BACKUP) | KNOWN_BY(RESTORE), 'f', OPTION_FLAG},
     {"recursive", NULL, NULL,

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base_os.h"
@@ -113,13 +114,20 @@ static void release_tree(const char *path, const struct stat *owner) {
                           : rmdir(path));
 }
 
+static uint64_t count_matches(const struct row_restore *restore) {
+    return restore->row_count + restore->present_count + restore->hour_count +
+           restore->present_hour_count + restore->skipped_count;
+}
+
 static enum exit_code report_restored_rows(const struct row_restore *restore,
                                            const struct options *options) {
     struct string_array cursors = {0};
 
-    if (restore->row_count + restore->present_count + restore->hour_count +
-            restore->present_hour_count + restore->skipped_count ==
-        0) {
+    if (!restore->has_database) {
+        say("database not found in the backup: %.80s", restore->database);
+        return EXIT_CODE_USAGE;
+    }
+    if (count_matches(restore) == 0) {
         say("%s: no rows match; `qres query --state BACKUP` lists its streams",
             options->operands[0]);
         return EXIT_CODE_NO;
@@ -143,34 +151,39 @@ static enum exit_code report_restored_rows(const struct row_restore *restore,
     return EXIT_CODE_DONE;
 }
 
-/* The rows are written as the recorder's user, who may not read the backup. */
-static enum exit_code restore_through_copy(struct backup_request request,
-                                           struct row_restore *restore,
-                                           char *state) {
-    struct backup_report report = {0};
+static enum exit_code copy_chosen_files(const struct backup_request *request,
+                                        const char *state,
+                                        struct backup_report *report) {
     struct fault fault = {0};
     struct stat owner;
 
-    request.state = restore->source;
-    request.selects = row_restore_needs;
-    request.context = restore;
     if (stat(STATE_PATH("%s/archive", state), &owner) != 0 &&
         stat(state, &owner) != 0) {
         (void)fault_system(&fault, "cannot open the state directory");
         return fault_say(&fault, state);
     }
     if (backup_forbid_change(state, &fault) != QRES_OK ||
-        backup_restore(&request, &report, &fault) != QRES_OK) {
+        backup_restore(request, report, &fault) != QRES_OK) {
         say("%s", fault.reason);
         return fault_exit_code(fault.result);
     }
-    if (!report.is_committed) {
-        say("%s: not restored; use another backup or time range", state);
+    if (!report->is_committed) {
+        say("%s: %s; use another backup or time range", state,
+            request->version == 0 ? "not restored"
+                                  : "some deleted rows were not restored");
         return EXIT_CODE_NO;
     }
     if (geteuid() == 0) {
-        release_tree(restore->source, &owner);
+        release_tree(request->state, &owner);
     }
+    return EXIT_CODE_DONE;
+}
+
+/* The rows are written as the recorder's user, who may not read the backup. */
+static enum exit_code add_copied_rows(struct row_restore *restore,
+                                      char *state) {
+    struct fault fault = {0};
+
     if (directory_owner_adopt(state, &fault) == QRES_OK &&
         access(restore->source, R_OK) != 0) {
         (void)fault_set(&fault, QRES_E_IO,
@@ -192,24 +205,107 @@ static enum exit_code restore_through_copy(struct backup_request request,
     return fault_exit_code(fault.result);
 }
 
+/* This process stays root, so that it can read the backup's next version. */
+static enum exit_code add_rows_in_child(struct row_restore *restore,
+                                        char *state) {
+    int ends[2];
+    int status = 0;
+    bool has_counts;
+    pid_t child;
+
+    if (pipe(ends) != 0) {
+        say("cannot create a pipe; try again");
+        return EXIT_CODE_INTERNAL;
+    }
+    child = fork();
+    if (child == 0) {
+        enum exit_code code = add_copied_rows(restore, state);
+
+        (void)!write(ends[1], restore, sizeof *restore);
+        _exit((int)code);
+    }
+    (void)close(ends[1]);
+    has_counts = read(ends[0], restore, sizeof *restore) == sizeof *restore;
+    (void)close(ends[0]);
+    if (child < 0 || waitpid(child, &status, 0) != child || !has_counts ||
+        !WIFEXITED(status)) {
+        say("the restore is incomplete; repeating it adds no row twice");
+        return EXIT_CODE_INTERNAL;
+    }
+    return (enum exit_code)WEXITSTATUS(status);
+}
+
+/* Sets `*last` to the number of the last version that is to be restored. */
+static enum exit_code restore_version(struct backup_request request,
+                                      struct row_restore *restore, char *state,
+                                      unsigned *last) {
+    const char *scratch = getenv("TMPDIR");
+    char *copy =
+        STATE_PATH("%s/qres-restore.XXXXXX",
+                   scratch != NULL && *scratch == '/' ? scratch : "/tmp");
+    struct backup_report report = {0};
+    struct fault fault = {0};
+    enum exit_code code;
+
+    if (mkdtemp(copy) == NULL) {
+        (void)fault_system(&fault, "cannot create a directory in TMPDIR");
+        return fault_say(&fault, copy);
+    }
+    request.state = restore->source = copy;
+    request.selects = row_restore_needs;
+    request.context = restore;
+    code = copy_chosen_files(&request, state, &report);
+    if (restore->measurement != NULL || restore->database != NULL) {
+        *last = report.previous_count;
+    } else if (report.previous_count != 0) {
+        say("%s: to restore rows that were deleted before its last update, "
+            "name a measurement or database",
+            request.backup);
+    }
+    if (code == EXIT_CODE_DONE) {
+        code = geteuid() == 0 && request.version < *last
+                   ? add_rows_in_child(restore, state)
+                   : add_copied_rows(restore, state);
+    }
+    release_tree(copy, NULL);
+    restore->source = NULL;
+    return code;
+}
+
+/* The newest version comes first, so that each row gets its last values. */
+static enum exit_code restore_versions(struct backup_request request,
+                                       struct row_restore *restore,
+                                       char *state) {
+    enum exit_code code = EXIT_CODE_DONE;
+    struct row_restore first = *restore;
+
+    for (unsigned last = 0; request.version <= last && code == EXIT_CODE_DONE;
+         request.version++) {
+        bool has_matched = count_matches(restore) != 0;
+
+        code = restore_version(request, restore, state, &last);
+        /* Versions overlap, so only one of them counts the present rows. */
+        if (!has_matched) {
+            first = *restore;
+        }
+    }
+    restore->present_count = first.present_count;
+    restore->present_hour_count = first.present_hour_count;
+    return code;
+}
+
 static enum exit_code restore_chosen_rows(const struct backup_request *request,
                                           const struct options *options,
                                           char *state) {
     const char *const texts[] = {options->from, options->to};
     struct query_bound bounds[] = {{INT64_MIN, true}, {INT64_MAX, true}};
-    const char *scratch = getenv("TMPDIR");
-    char *copy =
-        STATE_PATH("%s/qres-restore.XXXXXX",
-                   scratch != NULL && *scratch == '/' ? scratch : "/tmp");
     char origin[CHANGE_ORIGIN_SIZE];
     struct row_restore restore = {
-        state,
-        copy,
-        options->operand_count > 1 ? options->operands[1] : NULL,
+        .state = state,
+        .measurement = options->operand_count > 1 ? options->operands[1] : NULL,
         .database = options->database,
         .origin = origin,
         .warn = say_backup_warning};
-    struct fault fault = {0};
     enum exit_code code;
 
     if (options->force) {
@@ -230,13 +326,8 @@ static enum exit_code restore_chosen_rows(const struct backup_request *request,
     if (ns_range_is_empty(restore.range)) {
         return say_usage("restore", "--to must be later than --from");
     }
-    if (mkdtemp(copy) == NULL) {
-        (void)fault_system(&fault, "cannot create a directory in TMPDIR");
-        return fault_say(&fault, copy);
-    }
     change_notes_origin("qres restore", origin);
-    code = restore_through_copy(*request, &restore, state);
-    release_tree(copy, NULL);
+    code = restore_versions(*request, &restore, state);
     return code == EXIT_CODE_DONE ? report_restored_rows(&restore, options)
                                   : code;
 }
@@ -246,14 +337,15 @@ static enum exit_code restore_chosen_rows(const struct backup_request *request,
 static enum exit_code run_backup_options(const struct options *options,
                                          bool restores) {
     char *state = state_folder(options->state);
-    const struct backup_request request = {.state = state,
-                                           .backup = options->operands[0],
-                                           .accepts_problems = options->force,
-                                           .verifies = options->check,
-                                           .open_files_max =
-                                               reserve_open_files(),
-                                           .warn = say_backup_warning,
-                                           .check = check_backup_source};
+    const struct backup_request request = {
+        .state = state,
+        .backup = options->operands[0],
+        .accepts_problems = options->force,
+        .verifies = options->check,
+        .discards_previous = options->discard_previous,
+        .open_files_max = reserve_open_files(),
+        .warn = say_backup_warning,
+        .check = check_backup_source};
     enum exit_code code;
 
     if (state == NULL) {

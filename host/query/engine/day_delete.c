@@ -389,8 +389,9 @@ static void delete_in_archive(struct day_deletion *work, const char *archive) {
         if (has_rows_in(work, path, work->range) &&
             take_day_file(work, path, &tail) == QRES_OK &&
             remove_day_rollups(work, archive, path) == QRES_OK &&
-            day_cuts_read(&cuts, path, fault) == QRES_OK) {
-            work->has_deleted = true;
+            day_cuts_read(&cuts, path, fault) == QRES_OK &&
+            tombstones_note_deletion(work->state, work->stream,
+                                     &work->has_deleted, fault) == QRES_OK) {
             (void)cut_day_file(work, path, &tail, &cuts);
         }
         qres_buffer_free(&cuts.bytes);
@@ -461,7 +462,8 @@ static void delete_table_hours(struct day_deletion *work) {
 
 int day_delete(const char *state, const char *stream, struct ns_range range,
                bool *has_deleted, struct fault *fault) {
-    struct day_deletion work = {state, stream, NULL, range, -1, .fault = fault};
+    struct day_deletion work = {state, stream,       NULL,          range,
+                                -1,    *has_deleted, .fault = fault};
 
     if (ns_range_is_all(range)) {
         delete_in_archive(&work, STATE_PATH("%s.text", stream));
@@ -474,7 +476,7 @@ int day_delete(const char *state, const char *stream, struct ns_range range,
         deletion_pause_end(state, work.pause);
     }
     time_zone_close(work.zone);
-    *has_deleted |= work.has_deleted;
+    *has_deleted = work.has_deleted;
     return fault->result;
 }
 

@@ -346,7 +346,7 @@ int query_conditions_match(struct archive_query *query, bool *is_match);
 
 /*
  * Under the deletion lock. It includes STREAM.hours and, with ALL_TIME,
- * STREAM.text. Each file changes atomically, and sets `has_deleted`.
+ * STREAM.text. Each file changes atomically, after tombstones_note_deletion().
  */
 int day_delete(const char *state, const char *stream, struct ns_range range,
                bool *has_deleted, struct fault *fault);

@@ -249,6 +249,11 @@ int stream_delete_check(const struct stream_deletion *deletion,
     return fault->result;
 }
 
+static int note_deletion(struct deletion_work *work) {
+    return tombstones_note_deletion(work->request->state, work->request->stream,
+                                    &work->has_deleted, work->fault);
+}
+
 /* Takes over `path`. Returns whether no hour remains. */
 static bool purge_retained_rollup(struct deletion_work *work, char *path) {
     struct tombstone hours = {0};
@@ -261,7 +266,7 @@ static bool purge_retained_rollup(struct deletion_work *work, char *path) {
         resolve_keys(work->request, &(struct series_sources){&reader, 1, NULL},
                      ns_range_inner_hours(work->request->range), &hours,
                      work->fault) == QRES_OK &&
-        hours.keys.count != 0) {
+        hours.keys.count != 0 && note_deletion(work) == QRES_OK) {
         reader.tombstones = &only;
         (void)segment_purge(&reader, &is_empty, work->fault);
     }
@@ -285,7 +290,6 @@ static int delete_expired_rows(struct deletion_work *work) {
             (is_retained_in(file, request->range) &&
              purge_retained_rollup(work,
                                    rollup_path(rollups.directory, file)))) {
-            work->has_deleted = true;
             (void)rollup_remove(rollups.directory, file, fault);
         }
     }
@@ -367,12 +371,15 @@ static int delete_locked(struct deletion_work *work) {
     }
     /* Retention turns the first two kinds of rows into the third. */
     RETURN_IF_ERROR(delete_series_rows(work));
+    if (is_whole_stream(request)) {
+        RETURN_IF_ERROR(note_deletion(work));
+    }
     if (is_deleted_key(request, qres_cell_of(""))) {
         RETURN_IF_ERROR(day_delete(state, stream, request->range,
                                    &work->has_deleted, fault));
     }
     RETURN_IF_ERROR(delete_expired_rows(work));
-    if (!work->has_deleted && !is_whole_stream(request)) {
+    if (!work->has_deleted) {
         return QRES_OK;
     }
     archive_remove_hour_cache(state, stream);
@@ -384,11 +391,6 @@ static int delete_locked(struct deletion_work *work) {
     }
     if (is_deleted_key(request, qres_cell_of(""))) {
         (void)unlink(STATE_PATH("%s/watched/:last", state));
-    }
-    if (access(STATE_PATH(TOMBSTONES_PATH, state, stream), F_OK) != 0 &&
-        errno == ENOENT) {
-        RETURN_IF_ERROR(
-            tombstones_write(&(struct tombstones){0}, state, stream, fault));
     }
     return ns_range_is_all(request->range) &&
                    (is_whole_stream(request) || work->notice.keys.count != 0)

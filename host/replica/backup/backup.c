@@ -105,6 +105,7 @@ static int run_backup_job(int (*run)(struct backup_job *),
     backup_list_free(&job.earlier);
     backup_list_free(&job.stored);
     backup_list_free(&job.next);
+    backup_list_free(&job.version);
     return fault_code(fault, result);
 }
 
@@ -359,10 +360,14 @@ static int create_backup(struct backup_job *job) {
     RETURN_IF_ERROR(backup_job_snapshot(job));
     RETURN_IF_ERROR(report_checked_problems(job));
     RETURN_IF_ERROR(find_source_problems(job, has_earlier));
-    return has_earlier && job->report->problem_count != 0 &&
-                   !job->request->accepts_problems
-               ? QRES_OK
-               : commit_backup_job(job);
+    if (has_earlier && job->report->problem_count != 0 &&
+        !job->request->accepts_problems) {
+        return QRES_OK;
+    }
+    if (!job->request->discards_previous) {
+        RETURN_IF_ERROR(backup_job_keep_previous(job));
+    }
+    return commit_backup_job(job);
 }
 
 int backup_create(const struct backup_request *request,
@@ -388,28 +393,47 @@ int backup_create(const struct backup_request *request,
 
 /* ---- restoring ---------------------------------------------------------- */
 
+static bool is_restored_path(const struct backup_request *request,
+                             const char *name) {
+    return !backup_path_is(name, BACKUP_PREVIOUS) &&
+           !backup_path_is(name, BACKUP_PREVIOUS "/*") &&
+           (request->selects == NULL ||
+            request->selects(request->context, name));
+}
+
+/* After an interrupted commit, the content may still be staged. */
+static void find_listed_content(const struct backup_job *job, const char *name,
+                                char path[STATE_PATH_SIZE]) {
+    const struct backup_file *file = backup_list_find(&job->earlier, name);
+    const char *root = job->request->backup;
+
+    (void)state_path(path, "%s/%s", root, name);
+    if (file != NULL && file->staged != 0 &&
+        access(BACKUP_STAGED_PATH(root, file->staged), F_OK) == 0) {
+        (void)state_path(path, "%s", BACKUP_STAGED_PATH(root, file->staged));
+    }
+}
+
 static int restore_listed_file(struct backup_job *job, const char *name,
                                const struct backup_file *listed) {
-    const char *staged =
-        BACKUP_STAGED_PATH(job->request->backup, listed->staged);
-    const char *placed = STATE_PATH("%s/%s", job->request->backup, name);
-    const char *path =
-        listed->staged != 0 && access(staged, F_OK) == 0 ? staged : placed;
+    char holder[STATE_PATH_SIZE];
+    char path[STATE_PATH_SIZE];
     struct backup_file file = *listed;
     struct fault cause = {0};
     struct input input;
     int result;
 
-    if (job->request->selects != NULL &&
-        !job->request->selects(job->request->context, name)) {
+    if (!is_restored_path(job->request, name)) {
         return QRES_OK;
     }
     if (backup_is_directory(listed)) {
         return backup_list_put(&job->next, name, listed);
     }
+    backup_previous_locate(&job->earlier, name, listed, holder);
+    find_listed_content(job, holder, path);
     if (input_open(&input, path, &cause) != QRES_OK) {
         input_close(&input);
-        backup_job_problem(job, STATE_PATH("%s: %s", placed, cause.reason));
+        backup_job_problem(job, STATE_PATH("%s: %s", path, cause.reason));
         return QRES_OK;
     }
     result = backup_target_stage(&job->target, &input, &file, job->fault);
@@ -425,8 +449,7 @@ static int restore_listed_file(struct backup_job *job, const char *name,
         return job->fault->result;
     }
     if (file.digest != listed->digest) {
-        backup_job_problem(job,
-                           STATE_PATH("%s: damaged in the backup", placed));
+        backup_job_problem(job, STATE_PATH("%s: damaged in the backup", path));
     }
     return backup_list_put(&job->next, name, &file);
 }
@@ -442,7 +465,8 @@ static int record_unrestored_files(const struct backup_job *job) {
     for (size_t i = 0; i < job->earlier.files.count && result == QRES_OK; i++) {
         const char *name = backup_list_path(&job->earlier, i);
 
-        if (backup_list_find(&job->next, name) == NULL) {
+        if (is_restored_path(job->request, name) &&
+            backup_list_find(&job->next, name) == NULL) {
             result = ARRAY_PUSH(
                 &lost, damage_report_make(
                            DAMAGE_LOST, name,
@@ -509,15 +533,33 @@ static int require_vacant_state(const char *state, struct fault *fault) {
                            state);
 }
 
+/* Counts the previous versions, and reads the requested one. */
+static int read_requested_version(struct backup_job *job) {
+    for (size_t i = 0; i < job->earlier.files.count; i++) {
+        const char *name = backup_list_path(&job->earlier, i);
+        char path[STATE_PATH_SIZE];
+
+        if (backup_path_is_version(name) &&
+            ++job->report->previous_count == job->request->version) {
+            find_listed_content(job, name, path);
+            RETURN_IF_ERROR(backup_list_load(&job->version, path, job->fault));
+        }
+    }
+    return QRES_OK;
+}
+
 static int restore_backup(struct backup_job *job) {
     const struct backup_request *request = job->request;
     struct backup_list *list = &job->earlier;
+    const struct backup_list *files =
+        request->version == 0 ? list : &job->version;
 
     RETURN_IF_ERROR(backup_require_list(request->backup, job->fault));
     RETURN_IF_ERROR(backup_list_read(
         list, request->backup,
         backup_has(request->backup, "pending") ? "pending" : "list",
         job->fault));
+    RETURN_IF_ERROR(read_requested_version(job));
     RETURN_IF_ERROR(require_vacant_state(request->state, job->fault));
     if (!has_child(request->state, ".")) {
         RETURN_IF_ERROR(folder_make_path(
@@ -533,9 +575,9 @@ static int restore_backup(struct backup_job *job) {
     RETURN_IF_ERROR(require_vacant_state(request->state, job->fault));
     job->target.unsynced_max = request->open_files_max;
     job->next.time_s = list->time_s;
-    for (size_t i = 0; i < list->files.count; i++) {
-        RETURN_IF_ERROR(restore_listed_file(job, backup_list_path(list, i),
-                                            &list->files.items[i]));
+    for (size_t i = 0; i < files->files.count; i++) {
+        RETURN_IF_ERROR(restore_listed_file(job, backup_list_path(files, i),
+                                            &files->files.items[i]));
     }
     if (job->report->problem_count != 0 && !request->accepts_problems) {
         return QRES_OK;

@@ -119,9 +119,8 @@ int backup_list_format(const struct backup_list *list,
     return checked_file_seal(out);
 }
 
-int backup_list_read(struct backup_list *list, const char *root,
-                     const char *name, struct fault *fault) {
-    const char *path = STATE_PATH("%s/" BACKUP_META "/%s", root, name);
+int backup_list_load(struct backup_list *list, const char *path,
+                     struct fault *fault) {
     struct qres_buffer bytes = {0};
     int result;
 
@@ -136,6 +135,13 @@ int backup_list_read(struct backup_list *list, const char *root,
                 : "the list of files is damaged; see \"Back up and restore\" "
                   "in the manual");
     }
+    return QRES_OK;
+}
+
+int backup_list_read(struct backup_list *list, const char *root,
+                     const char *name, struct fault *fault) {
+    RETURN_IF_ERROR(
+        backup_list_load(list, BACKUP_META_PATH(root, name), fault));
     for (size_t i = 0; i < list->files.count && strcmp(name, "list") == 0;
          i++) {
         list->files.items[i].staged = 0;

@@ -19,6 +19,7 @@
 #include "qres/bits.h"
 #include "qres/hash.h"
 #include "replica_backup_private.h"
+#include "tombstones.h"
 
 #ifdef __APPLE__
 #define st_ctim st_ctimespec
@@ -47,6 +48,8 @@ struct snapshot_unit {
     struct string_array blocks; /* the names and payloads of the records */
     uint64_t signature;
     uint64_t first_signature;
+    uint64_t floor; /* of its tombstones, if it `has_floor` */
+    bool has_floor;
     bool is_followed;
     bool is_torn;
     bool is_done;
@@ -509,6 +512,25 @@ static int walk_other_files(struct state_walk *walk) {
     return result;
 }
 
+/* Such rows are in a segment, or deleted and must not linger in the backup. */
+static bool is_below_floor(const struct state_walk *walk,
+                           struct snapshot_unit *unit,
+                           const struct shared_log_record *record) {
+    if (record->kind == SHARED_LOG_TABLE || unit->is_followed) {
+        return false;
+    }
+    if (!unit->has_floor) {
+        struct tombstones all = {0};
+
+        (void)tombstones_read(&all, walk->state, record->name,
+                              &(struct fault){0});
+        unit->floor = all.floor;
+        unit->has_floor = true;
+        tombstones_free(&all);
+    }
+    return record->position < unit->floor;
+}
+
 static int hold_log_record(void *context,
                            const struct shared_log_record *record,
                            struct fault *fault) {
@@ -517,7 +539,8 @@ static int hold_log_record(void *context,
     size_t name_size = strlen(record->name) + 1;
     char *block;
 
-    if (unit == NULL || unit->is_done) {
+    if (unit == NULL || unit->is_done ||
+        is_below_floor(context, unit, record)) {
         return QRES_OK;
     }
     RETURN_IF_ERROR(ARRAY_RESERVE(&unit->blocks, 1));

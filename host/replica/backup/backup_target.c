@@ -439,6 +439,7 @@ int backup_promote(const char *state, struct fault *fault) {
     }
     backup_target_close(&target);
     if (result == QRES_OK) {
+        (void)prune_tree(state, BACKUP_PREVIOUS, NULL, &(struct fault){0});
         (void)prune_tree(state, "." BACKUP_META, NULL, &(struct fault){0});
         if (time_s != 0) {
             backup_record_time(state, time_s);

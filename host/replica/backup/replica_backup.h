@@ -21,9 +21,10 @@
 struct backup_request {
     const char *state;
     const char *backup;
-    bool accepts_problems; /* commit in spite of damage or loss */
-    bool verifies;         /* the content of the earlier backup */
-    size_t open_files_max; /* that a snapshot may hold */
+    bool accepts_problems;  /* commit in spite of damage or loss */
+    bool verifies;          /* the content of the earlier backup */
+    bool discards_previous; /* instead of keeping deleted rows */
+    size_t open_files_max;  /* that a snapshot may hold */
     void (*warn)(const char *text);
     /* Lists the source's problems; it need not read the .qres files. */
     int (*check)(const char *state, struct damage_list *found,
@@ -31,6 +32,7 @@ struct backup_request {
     /* For a restore: the files and directories to copy; NULL: all. */
     bool (*selects)(const void *context, const char *path);
     const void *context;
+    unsigned version; /* 0: the current state; 1: the newest previous one */
 };
 
 struct backup_report {
@@ -39,7 +41,8 @@ struct backup_report {
     uint64_t size;
     uint64_t copied_count;
     uint64_t copied_size;
-    uint64_t problem_count; /* each was passed to `warn` */
+    uint64_t problem_count;  /* each was passed to `warn` */
+    unsigned previous_count; /* of a restore: the backup's other versions */
     bool is_committed;
 };
 

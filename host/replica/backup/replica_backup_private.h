@@ -33,6 +33,7 @@ int backup_verify(const char *root, struct damage_list *found,
 
 /* Part of the format. */
 #define BACKUP_META           "qres-backup"
+#define BACKUP_PREVIOUS       "qres-previous"
 #define BACKUP_MODE_DIRECTORY 0x4000u
 
 struct backup_file {
@@ -75,7 +76,10 @@ int backup_list_put(struct backup_list *list, const char *path,
 int backup_list_parse(struct backup_list *list, struct qres_cell bytes);
 /* Fills an empty buffer. Returns 0 or QRES_E_MEMORY. */
 int backup_list_format(const struct backup_list *list, struct qres_buffer *out);
-/* Reads "list" or "pending" of a backup. Free the list in any case. */
+/* Free the list in any case. */
+int backup_list_load(struct backup_list *list, const char *path,
+                     struct fault *fault);
+/* The same for "list" or "pending" of a backup. */
 int backup_list_read(struct backup_list *list, const char *root,
                      const char *name, struct fault *fault);
 void backup_list_free(struct backup_list *list);
@@ -142,6 +146,7 @@ struct backup_job {
     struct backup_list earlier; /* what the target has in place */
     struct backup_list stored;  /* the last version that this run has read */
     struct backup_list next;
+    struct backup_list version; /* the previous one that is being restored */
     struct fault *fault;
 };
 
@@ -160,6 +165,17 @@ int backup_job_store(struct backup_job *job, const char *path,
                      const struct input *input, struct backup_file *file);
 /* Fills `job->next` with a consistent snapshot, and stores its files. */
 int backup_job_snapshot(struct backup_job *job);
+
+/* ==== Previous versions (backup_previous.c) =============================== */
+
+/* Whether it is the list of a previous version. The newest is listed first. */
+bool backup_path_is_version(const char *path);
+/* Names the entry of `list` that has the content of a version's file. */
+void backup_previous_locate(const struct backup_list *list, const char *path,
+                            const struct backup_file *file,
+                            char name[STATE_PATH_SIZE]);
+/* Adds the versions of the last 30 days to a complete `job->next`. */
+int backup_job_keep_previous(struct backup_job *job);
 
 /* ==== Backup history (backup_history.c) =================================== */
 

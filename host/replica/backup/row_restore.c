@@ -47,11 +47,16 @@ struct stream_restore {
 
 /* ---- selecting ---------------------------------------------------------- */
 
-static bool is_chosen_measurement(const struct row_restore *restore,
-                                  const char *archive) {
-    char *stream = STATE_PATH("%.*s", (int)strcspn(archive, "/"), archive);
-    char name[STREAM_NAME_SIZE];
+bool row_restore_measurement(const char *path, char name[STREAM_NAME_SIZE]) {
+    const char *below = path + strcspn(path, "/") + 1;
+    char stream[STATE_PATH_SIZE];
 
+    if (!backup_path_is(path, "archive/*") &&
+        !backup_path_is(path, "rollups/*") &&
+        !backup_path_is(path, "deletes/*")) {
+        return false;
+    }
+    (void)state_path(stream, "%.*s", (int)strcspn(below, "/"), below);
     if (!stream_name_is_stored(stream)) {
         return false;
     }
@@ -59,8 +64,7 @@ static bool is_chosen_measurement(const struct row_restore *restore,
         *strrchr(stream, '.') = '\0';
     }
     (void)stream_name_measurement(stream, name);
-    return restore->measurement == NULL ||
-           strcmp(name, restore->measurement) == 0;
+    return true;
 }
 
 /* A time zone can put a row into the file of the next or previous day. */
@@ -79,14 +83,12 @@ static bool has_chosen_days(struct ns_range range, const char *name) {
 
 bool row_restore_needs(const void *restore, const char *path) {
     const struct row_restore *chosen = restore;
+    char name[STREAM_NAME_SIZE];
 
-    if (backup_path_is(path, "deletes/*")) {
-        return is_chosen_measurement(chosen, strchr(path, '/') + 1);
-    }
-    if (backup_path_is(path, "archive/*") ||
-        backup_path_is(path, "rollups/*")) {
-        return is_chosen_measurement(chosen, strchr(path, '/') + 1) &&
-               !backup_path_is(path, "*_0.rollup") &&
+    if (row_restore_measurement(path, name)) {
+        return (chosen->measurement == NULL ||
+                strcmp(name, chosen->measurement) == 0) &&
+               !backup_path_is(path, "*/*/*_0.rollup") &&
                (!backup_path_is(path, "*/*/*") ||
                 has_chosen_days(chosen->range, strrchr(path, '/') + 1));
     }
@@ -803,17 +805,17 @@ static size_t restore_streams_of(struct row_restore *restore,
 
 int row_restore_run(struct row_restore *restore, struct fault *fault) {
     struct database_catalog databases;
-    const char *database;
+    const char *database = restore->database;
+    bool has_database;
 
     RETURN_IF_ERROR(release_guard_admit_command(restore->state, fault));
     (void)database_catalog_read(&databases, restore->source, fault);
-    database = databases.is_separate ? restore->database : NULL;
-    if (database != NULL && database_find(&databases, database) == NULL) {
-        (void)fault_set(fault, QRES_E_ARG,
-                        "database not found in the backup: %.80s", database);
-    }
+    has_database =
+        database == NULL || database_find(&databases, database) != NULL;
+    restore->has_database |= has_database;
     /* These are the streams that a deletion in that database reaches. */
-    if (restore_streams_of(restore, &databases, database, fault) == 0 &&
+    if (has_database &&
+        restore_streams_of(restore, &databases, database, fault) == 0 &&
         restore->measurement != NULL) {
         (void)restore_streams_of(restore, &databases, "", fault);
     }

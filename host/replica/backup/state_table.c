@@ -18,6 +18,9 @@ const struct state_entry state_table[] = {
      .contents = "Only in a backup: the list of its files"},
     {".qres-backup/", SYNC_NEVER, COPY_NEVER,
      .contents = "That list while it is removed"},
+    {"qres-previous/", SYNC_ALWAYS, COPY_NEVER,
+     .contents = "Only in a backup: the rows that were deleted in the last 30 "
+                 "days"},
     {"damage/files/", SYNC_ALWAYS, COPY_NEVER,
      .contents = "The originals of repaired files"},
     {"manifest/id", SYNC_ALWAYS, COPY_FIRST,

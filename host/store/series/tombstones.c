@@ -130,6 +130,24 @@ int tombstones_write(struct tombstones *all, const char *state,
     return fault_code(fault, result);
 }
 
+int tombstones_note_deletion(const char *state, const char *stream,
+                             bool *is_noted, struct fault *fault) {
+    struct tombstones all = {0};
+    int result;
+
+    if (*is_noted) {
+        return QRES_OK;
+    }
+    result = tombstones_read(&all, state, stream, fault);
+    /* A damaged file must stay until it is repaired. */
+    if (result == QRES_OK && all.damage.result == QRES_OK) {
+        result = tombstones_write(&all, state, stream, fault);
+    }
+    tombstones_free(&all);
+    *is_noted = result == QRES_OK;
+    return result;
+}
+
 void tombstones_free(struct tombstones *all) {
     for (size_t i = 0; i < all->pending.count; i++) {
         name_table_free(&all->pending.items[i].keys);

@@ -37,6 +37,12 @@ int tombstones_parse(struct tombstones *all, struct qres_cell payload);
 /* Under the lock of the segments: advances `serial` and stores them durably. */
 int tombstones_write(struct tombstones *all, const char *state,
                      const char *stream, struct fault *fault);
+/*
+ * Under the deletion lock, before rows without a tombstone are deleted: changes
+ * the file, so that a backup keeps them. Does nothing once `*is_noted` is set.
+ */
+int tombstones_note_deletion(const char *state, const char *stream,
+                             bool *is_noted, struct fault *fault);
 void tombstones_free(struct tombstones *all);
 
 /* A count, and so many texts. Both return as tombstones_parse(). */
