@@ -118,7 +118,7 @@ static const struct cli_section help_sections[] = {
     {"Storage and retention",
      "state sync acknowledge keep-days keep-hours-days keep-size "
      "eviction-order "
-     "max-streams max-series separate-databases tend trust-clock"},
+     "max-streams max-series tend trust-clock"},
     {"Detection and alerts",
      "rule series exec exec-retry dashboard-exec notify notify-repeat "
      "late-after "

@@ -81,7 +81,7 @@ struct stream_search {
     const struct database_catalog *databases;
     const char *database;        /* of the current source */
     const char *policy;          /* NULL: all */
-    struct stream_owner reached; /* through a missing or unknown name */
+    struct stream_owner reached; /* by a change without a database name */
 };
 
 static void release_found_streams(void *memory) {
@@ -108,34 +108,18 @@ static void add_found_stream(struct iql_query *query, struct iql_streams *found,
     }
 }
 
-/* A missing or mistyped name must not delete or copy every database. */
-static void check_change_reach(const struct stream_search *search,
+/* A missing name must not delete or copy every database. */
+static void check_change_reach(struct stream_search *search,
                                const struct stream_owner *owner) {
     const char *reached = search->reached.database;
 
-    if (search->database[0] != '\0') {
-        iql_fail(search->query, "database not found: %s", search->database);
-    } else if (reached[0] != '\0' && strcmp(reached, owner->database) != 0) {
+    if (reached[0] != '\0' && strcmp(reached, owner->database) != 0) {
         iql_fail(
             search->query,
             "database name required: the statement applies to %.48s and %.48s",
             reached, owner->database);
     }
-}
-
-static void warn_of_mixed_owners(const struct stream_search *search,
-                                 const struct stream_owner *owner) {
-    const struct stream_owner *reached = &search->reached;
-
-    if (reached->database[0] != '\0' &&
-        (strcmp(reached->database, owner->database) != 0 ||
-         (search->policy != NULL &&
-          strcmp(reached->policy, owner->policy) != 0))) {
-        iql_warn(search->query,
-                 "database not found: %s; the result mixes several databases "
-                 "or retention policies, so use a name from SHOW DATABASES",
-                 search->database);
-    }
+    search->reached = *owner;
 }
 
 static void check_stream_owner(struct stream_search *search,
@@ -143,8 +127,7 @@ static void check_stream_owner(struct stream_search *search,
     struct iql_query *query = search->query;
     bool is_deletion = search->statement->kind == IQL_OTHER;
     bool is_change = is_deletion || query->is_storing;
-    bool is_named =
-        search->databases->is_separate && search->database[0] != '\0';
+    bool is_named = search->database[0] != '\0';
     struct stream_owner owner;
     struct fault cause = {0};
 
@@ -161,17 +144,54 @@ static void check_stream_owner(struct stream_search *search,
                  cause.reason);
         query->control.damage = cause;
     }
-    if (owner.database[0] == '\0' ||
-        strcmp(owner.database, search->database) == 0 ||
-        iql_catalog_is_dropped(search->databases, owner.database)) {
-        return;
-    }
-    if (is_change) {
+    if (!is_named && owner.database[0] != '\0' &&
+        !iql_catalog_is_dropped(search->databases, owner.database)) {
         check_change_reach(search, &owner);
-    } else {
-        warn_of_mixed_owners(search, &owner);
     }
-    search->reached = owner;
+}
+
+/* Whether a database has a measurement that the pattern selects. */
+static bool is_owned_elsewhere(const struct stream_search *search,
+                               const struct iql_node *pattern) {
+    struct string_array streams = {0};
+    bool is_owned = false;
+
+    (void)database_list_streams(search->databases, "", NULL,
+                                pattern->kind == IQL_NAME ? pattern->name
+                                                          : qres_cell_of(""),
+                                &streams, &search->query->control.fault);
+    for (size_t i = 0; i < streams.count && !is_owned; i++) {
+        char text[STREAM_NAME_SIZE];
+        const struct qres_cell name = {
+            (const uint8_t *)text,
+            stream_name_measurement(streams.items[i], text)};
+        struct stream_owner owner;
+
+        (void)stream_owner_read(search->databases->state, streams.items[i],
+                                &owner, &(struct fault){0});
+        is_owned = database_find(search->databases, owner.database) != NULL &&
+                   iql_selects(search->query, pattern, name);
+    }
+    string_array_free(&streams);
+    return is_owned;
+}
+
+/*
+ * An unknown name is probably mistyped if a database has the measurement. A
+ * change must then not fall on a shared stream, nor a read return nothing.
+ */
+static void check_unknown_name(const struct stream_search *search,
+                               const struct iql_node *pattern, bool has_found) {
+    struct iql_query *query = search->query;
+    bool is_change = search->statement->kind == IQL_OTHER || query->is_storing;
+
+    if (search->database[0] != '\0' &&
+        database_find(search->databases, search->database) == NULL &&
+        !iql_catalog_is_dropped(search->databases, search->database) &&
+        (is_change || (!has_found && search->policy != NULL)) &&
+        is_owned_elsewhere(search, pattern)) {
+        iql_fail(query, "database not found: %s", search->database);
+    }
 }
 
 /* InfluxDB's errors. A shared stream is visible under any name, however. */
@@ -183,7 +203,7 @@ static void check_source_names(const struct stream_search *search,
         (search->query->is_storing && search->database[0] != '\0') ||
         iql_catalog_is_dropped(search->databases, search->database);
 
-    if (!search->databases->is_separate || search->policy == NULL ||
+    if (search->policy == NULL ||
         (database != NULL
              ? database_find_policy(database, search->policy) != NULL
              : !must_exist)) {
@@ -224,6 +244,7 @@ static void search_source(struct stream_search *search,
     struct iql_query *query = search->query;
     const struct iql_node *pattern = source->measurement;
     struct string_array streams = {0};
+    bool has_found = false;
 
     search->database = choose_given(
         source->database, iql_catalog_database(query, search->statement));
@@ -247,7 +268,9 @@ static void search_source(struct stream_search *search,
         check_stream_owner(search, streams.items[i]);
         add_found_stream(query, search->statement->streams, name,
                          streams.items[i]);
+        has_found = true;
     }
+    check_unknown_name(search, pattern, has_found);
     string_array_free(&streams);
 }
 

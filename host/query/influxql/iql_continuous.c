@@ -192,7 +192,6 @@ static void complete_definition(struct iql_query *query,
     const struct database_catalog *catalog = iql_catalog_databases(query);
 
     if (catalog != NULL) {
-        iql_check_overwrite(query, catalog, select, database);
         if (database_find(catalog, continuous->database) == NULL) {
             iql_fail(query, "database not found: %.80s", continuous->database);
         }

@@ -96,25 +96,9 @@ static void parse_database_change(struct iql_lexer *lexer,
     }
 }
 
-/* In a single namespace, any tokens may follow, as in release 0.4. */
 void iql_parse_create_database(struct iql_lexer *lexer,
                                struct iql_statement *statement) {
-    struct iql_query *query = lexer->query;
-    const struct database_catalog *databases = iql_catalog_databases(query);
-    const struct iql_lexer start = *lexer;
-
     parse_database_change(lexer, statement, DATABASE_CREATE);
-    if (databases == NULL || databases->is_separate ||
-        start.token == IQL_TOKEN_END ||
-        (iql_is_ok(query) ? iql_is_at_end(lexer)
-                          : iql_result(query) != QRES_E_ARG)) {
-        return;
-    }
-    query->control.fault = (struct fault){0};
-    statement->details = NULL;
-    for (*lexer = start; !iql_is_at_end(lexer);) {
-        iql_next(lexer);
-    }
 }
 
 void iql_parse_drop_database(struct iql_lexer *lexer,
@@ -137,42 +121,13 @@ void iql_parse_drop_policy(struct iql_lexer *lexer,
     parse_database_change(lexer, statement, POLICY_DROP);
 }
 
-/* Here every database appears to exist, and creating one never fails. */
-static void change_single_namespace(struct iql_query *query,
-                                    const struct database_change *change) {
-    const struct database_change creation = {.action = DATABASE_CREATE,
-                                             .database = change->database};
-    const char *state = query->request->state;
-    bool is_drop =
-        change->action == DATABASE_DROP || change->action == POLICY_DROP;
-    struct fault cause = {0};
-
-    if (change->action == DATABASE_CREATE) {
-        if (database_change_apply(state, change, &cause) != QRES_OK) {
-            iql_warn(query, "CREATE DATABASE was skipped: %s", cause.reason);
-        }
-    } else if ((is_drop || iql_check(query, database_change_apply(
-                                                state, &creation,
-                                                &query->control.fault))) &&
-               iql_check(query, database_change_apply(state, change,
-                                                      &query->control.fault)) &&
-               (is_drop || change->duration_ns != 0)) {
-        iql_warn(query, "no rows are deleted, because all databases share one "
-                        "namespace; see the setting separate-databases");
-    }
-}
-
 void iql_change_database(struct iql_query *query,
                          struct iql_statement *statement,
                          struct iql_output *output) {
-    const struct database_catalog *databases = iql_catalog_databases(query);
     struct database_change *change = statement->details;
 
     (void)output;
-    if (change == NULL) {
-        iql_warn(query, "CREATE DATABASE was skipped: it has a syntax error");
-        return;
-    }
+    (void)iql_catalog_databases(query); /* warns if the catalog is damaged */
     if (change->action == DATABASE_DROP) {
         iql_remove_continuous(query, change->database, NULL);
     }
@@ -180,11 +135,6 @@ void iql_change_database(struct iql_query *query,
         return;
     }
     change->drop_stream = stream_drop;
-    if (databases != NULL && databases->is_separate) {
-        (void)iql_check(query,
-                        database_change_apply(query->request->state, change,
-                                              &query->control.fault));
-    } else if (databases != NULL) {
-        change_single_namespace(query, change);
-    }
+    (void)iql_check(query, database_change_apply(query->request->state, change,
+                                                 &query->control.fault));
 }

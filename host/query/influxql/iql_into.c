@@ -54,51 +54,7 @@ void iql_complete_place(struct iql_query *query,
     }
 }
 
-/* NOLINTBEGIN(misc-no-recursion): bounded by IQL_SUBQUERY_MAX */
-
-static bool reads_other_place(struct iql_query *query,
-                              const struct database_catalog *catalog,
-                              const struct iql_source *source,
-                              const struct iql_source *target,
-                              const char *database) {
-    for (; source != NULL; source = source->next) {
-        const struct iql_source place =
-            with_defaults(query, catalog, *source, database);
-
-        if (source->subquery != NULL
-                ? reads_other_place(query, catalog, source->subquery->sources,
-                                    target, database)
-                : (strcmp(place.database, target->database) != 0 ||
-                   strcmp(place.policy, target->policy) != 0) &&
-                      (target->measurement == NULL ||
-                       iql_selects(query, source->measurement,
-                                   target->measurement->name))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* NOLINTEND(misc-no-recursion) */
-
-void iql_check_overwrite(struct iql_query *query,
-                         const struct database_catalog *catalog,
-                         const struct iql_statement *statement,
-                         const char *database) {
-    const struct iql_source target =
-        with_defaults(query, catalog, *statement->target, database);
-
-    if (!catalog->is_separate &&
-        reads_other_place(query, catalog, statement->sources, &target,
-                          database)) {
-        iql_fail(query, "INTO would overwrite its source, because all "
-                        "databases and policies of this state directory share "
-                        "their rows; set separate-databases = yes, or use "
-                        "another measurement name");
-    }
-}
-
-/* Where there are no separate databases, the result is a shared stream. */
+/* Where there are no databases, the result is a shared stream. */
 static void resolve_into_target(struct iql_query *query,
                                 struct iql_statement *statement) {
     const char *database = iql_catalog_database(query, statement);
@@ -112,8 +68,7 @@ static void resolve_into_target(struct iql_query *query,
         for (size_t i = 0; i < catalog->databases.count; i++) {
             has_database |= !catalog->databases.items[i].is_dropped;
         }
-        iql_check_overwrite(query, catalog, statement, database);
-        if (catalog->is_separate && has_database) {
+        if (has_database) {
             iql_complete_place(query, catalog, target, database);
         } else {
             target->database = target->policy = "";

@@ -293,28 +293,19 @@ static void write_database(struct listing *listing, const char *name) {
     write_row(listing, &cell);
 }
 
-/*
- * Clients need a database to reach shared streams. A single namespace also
- * lists the one that they ask for, as release 0.4 did.
- */
+/* Clients need a database to reach shared streams. */
 static void show_databases(struct listing *listing,
                            const struct database_catalog *catalog) {
-    const char *asked =
-        iql_catalog_database(listing->query, listing->statement);
-    const char *extra =
-        catalog->is_separate || asked[0] == '\0' ? DATABASE_DEFAULT : asked;
     struct string_array streams = {0};
 
     begin_table(listing, qres_cell_of("databases"),
                 (const char *[]){"name", NULL});
-    if (catalog->is_separate && catalog->databases.count == 0) {
+    if (catalog->databases.count == 0) {
         (void)database_list_streams(catalog, "", NULL, qres_cell_of(""),
                                     &streams, &listing->query->control.fault);
     }
-    if ((!catalog->is_separate || streams.count != 0) &&
-        database_find(catalog, extra) == NULL &&
-        !iql_catalog_is_dropped(catalog, extra)) {
-        write_database(listing, extra);
+    if (streams.count != 0) {
+        write_database(listing, DATABASE_DEFAULT);
     }
     for (size_t i = 0; i < catalog->databases.count; i++) {
         if (!catalog->databases.items[i].is_dropped) {
@@ -355,7 +346,7 @@ static void write_policy(struct listing *listing, const struct policy *policy,
     write_row(listing, row);
 }
 
-/* Grafana tests a data source with this, and any name can see all streams. */
+/* Grafana tests a data source with this, and any name has the shared streams. */
 static void show_policies(struct listing *listing,
                           const struct database_catalog *catalog) {
     static const struct policy unlimited = {POLICY_AUTOGEN, 0, 7 * DAY_NS, 1};
@@ -365,7 +356,7 @@ static void show_policies(struct listing *listing,
     begin_table(listing, qres_cell_of(""),
                 (const char *[]){"name", "duration", "shardGroupDuration",
                                  "replicaN", "default", NULL});
-    if (catalog->is_separate && iql_catalog_is_dropped(catalog, name)) {
+    if (iql_catalog_is_dropped(catalog, name)) {
         iql_fail(listing->query, "database not found: %s", name);
     } else if (database == NULL) {
         write_policy(listing, &unlimited, true);

@@ -558,14 +558,6 @@ uint32_t *iql_order_series(const struct iql_plan *plan,
  * Stores the result of a SELECT in a measurement. Spec: spec/continuous.md 1.
  */
 
-/*
- * Refuses a target that has the rows of a source although it is in another
- * database or policy. `database` is the default of the statement, or "".
- */
-void iql_check_overwrite(struct iql_query *query,
-                         const struct database_catalog *catalog,
-                         const struct iql_statement *statement,
-                         const char *database);
 /* Sets a missing database and policy to their defaults. Both must exist. */
 void iql_complete_place(struct iql_query *query,
                         const struct database_catalog *catalog,

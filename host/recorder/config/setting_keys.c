@@ -455,12 +455,6 @@ const struct setting_key setting_keys[] = {
      .details = "Both files are loaded again when they change."},
     {"tls-key-file", "FILE", TOPIC_HTTP, TEXT("path"), OF(tls_key_file),
      .help = "unencrypted PEM key of the HTTPS certificate"},
-    {"separate-databases", "yes|no", TOPIC_HTTP, BOOLEAN,
-     OF(separate_databases),
-     .help = "keep InfluxDB databases apart in a state directory of release "
-             "0.4 or earlier, as a new one always does; cannot be undone",
-     .details =
-         "See [Databases](../guides/migrate-from-influxdb.md#use-databases)."},
     {"notify", "WHICH", TOPIC_GENERAL, TEXT("name"), OF(notify),
      .choices = "all incidents findings alerts rules", .initial = "findings",
      .is_quiet = true,

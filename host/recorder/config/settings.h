@@ -160,8 +160,7 @@ struct settings {
     bool token_always;   /* HTTP wants a token from this machine, too */
     bool http_read_only; /* and changes nothing */
     bool influx;         /* HTTP accepts InfluxDB writes */
-    bool separate_databases;
-    char *acknowledge; /* "synced" or "early" */
+    char *acknowledge;   /* "synced" or "early" */
     struct mqtt_settings mqtt;
     struct forward_settings forward;
     struct predictor_setting predictors[PREDICTORS_MAX];

@@ -155,6 +155,10 @@ static bool put_key(struct settings_reader *reader, const char *name,
     const char *section = reader->section;
     const char *stream = NULL;
 
+    /* Files of releases 0.5 to 0.7 can have it; databases are always apart. */
+    if (strcmp(name, "separate-databases") == 0) {
+        return true;
+    }
     if (section != NULL && !is_topic(section)) {
         if (strncmp(section, mark, sizeof mark - 1) != 0) {
             (void)snprintf(reader->reason, REASON_SIZE,

@@ -541,8 +541,7 @@ int recorder_open(struct recorder *recorder) {
             &recorder->settings, &recorder->hook, &recorder->rules,
             &recorder->notifier, .state = recorder->state};
         dashboard_settings_open(&recorder->dashboard);
-        database_routes_open(&recorder->routes, recorder->state,
-                             recorder->settings.separate_databases);
+        database_routes_open(&recorder->routes, recorder->state);
         alert_store_open(&recorder->hook.alerts, recorder->state);
         unprotected_open(&recorder->hook,
                          settings_identify(&recorder->settings));

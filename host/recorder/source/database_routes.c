@@ -49,36 +49,21 @@ static int refresh_routes_catalog(struct database_routes *routes,
     return QRES_OK;
 }
 
-static int record_separation(struct database_routes *routes,
-                             struct fault *fault) {
-    static const struct database_change change = {.action = DATABASES_SEPARATE};
-
-    if (routes->must_separate) {
-        RETURN_IF_ERROR(
-            database_change_apply(routes->catalog.state, &change, fault));
-        routes->must_separate = false;
-    }
-    return QRES_OK;
-}
-
-void database_routes_open(struct database_routes *routes, const char *state,
-                          bool should_separate) {
+void database_routes_open(struct database_routes *routes, const char *state) {
     static const struct database_change store = {.action = DATABASES_REPAIR};
     struct database_catalog *catalog = &routes->catalog;
     struct fault fault = {0};
-    bool is_first;
 
     catalog->state = state;
-    is_first = refresh_routes_catalog(routes, &fault) == QRES_OK &&
-               !catalog->is_stored && catalog->damage.result == QRES_OK;
-    routes->must_separate = catalog->is_separate ? is_first : should_separate;
-    if (should_separate && !catalog->is_separate) {
-        news("separating the databases; the rows so far stay visible in all of "
-             "them");
+    (void)refresh_routes_catalog(routes, &fault);
+    if (catalog->had_idle_durations) {
+        news("warning: the durations of the retention policies had no effect "
+             "in this state directory and are now unlimited; to expire new "
+             "rows, set them again with ALTER RETENTION POLICY");
     }
-    if (routes->must_separate) {
-        (void)record_separation(routes, &fault); /* each write tries again */
-    } else if (is_first) { /* queries need not derive it then */
+    /* Queries need not derive a missing catalog then. */
+    if (catalog->damage.result == QRES_OK &&
+        (!catalog->is_stored || catalog->had_idle_durations)) {
         (void)database_change_apply(state, &store, &fault);
     }
     unload_routes_catalog(routes);
@@ -107,39 +92,28 @@ int database_routes_select(struct database_routes *routes, const char *database,
                            const char *policy, uint32_t *writer,
                            struct fault *fault) {
     struct database_catalog *catalog = &routes->catalog;
-    struct database_writer wanted = {.is_separate = false};
-    const struct policy *found;
+    struct stream_owner wanted;
 
     *writer = 0;
     if (database[0] == '\0') {
         return QRES_OK;
     }
-    RETURN_IF_ERROR(record_separation(routes, fault));
     RETURN_IF_ERROR(refresh_routes_catalog(routes, fault));
     RETURN_IF_ERROR(
-        database_begin_write(catalog, database, policy, &wanted.name, fault));
-    found = database_find_policy(database_find(catalog, database), policy);
-    if (found == NULL) {
-        return QRES_OK;
-    }
+        database_begin_write(catalog, database, policy, &wanted, fault));
     while (*writer < routes->writers.count) {
-        const struct database_writer *known =
-            &routes->writers.items[(*writer)++];
+        const struct stream_owner *known = &routes->writers.items[(*writer)++];
 
-        if (known->is_separate == catalog->is_separate &&
-            strcmp(known->name.database, database) == 0 &&
-            strcmp(known->name.policy, found->name) == 0) {
+        if (strcmp(known->database, wanted.database) == 0 &&
+            strcmp(known->policy, wanted.policy) == 0) {
             return QRES_OK;
         }
     }
     /* The policy may come from a change whose last sync failed. */
-    if (catalog->is_separate && catalog->is_stored) {
+    if (catalog->is_stored) {
         RETURN_IF_ERROR(
             folder_keep(STATE_PATH(DATABASES_PATH, catalog->state), fault));
     }
-    memcpy(wanted.name.database, database, strlen(database) + 1);
-    memcpy(wanted.name.policy, found->name, sizeof found->name);
-    wanted.is_separate = catalog->is_separate;
     ++*writer;
     return fault_code(fault, ARRAY_PUSH(&routes->writers, wanted));
 }
@@ -148,9 +122,7 @@ const struct stream_owner *
 database_routes_owner(const struct database_routes *routes, uint32_t writer) {
     static const struct stream_owner shared = {"", ""};
 
-    return writer != 0 && routes->writers.items[writer - 1].is_separate
-               ? &routes->writers.items[writer - 1].name
-               : &shared;
+    return writer != 0 ? &routes->writers.items[writer - 1] : &shared;
 }
 
 /* A name that is truncated here is too long for any stream. */
@@ -188,57 +160,6 @@ void database_routes_add(struct database_routes *routes, uint32_t writer,
 void database_routes_clear(struct database_routes *routes) {
     name_table_free(&routes->keys);
     routes->sources.count = 0;
-}
-
-/* ---- a single namespace ------------------------------------------------- */
-
-static void warn_of_shared_series(const struct stream *stream, uint32_t series,
-                                  const struct stream_owner *first,
-                                  const struct stream_owner *second) {
-    uint32_t key;
-    uint32_t field;
-
-    series_index_at(&stream->series, series, &key, &field);
-    news(
-        "warning: %s: the databases %.60s.%.60s and %.60s.%.60s write the same "
-        "series %.60s{%.100s}, and overwrite each other at equal times; set "
-        "separate-databases = yes to keep their rows apart",
-        stream->config.name, first->database, first->policy, second->database,
-        second->policy,
-        (const char *)name_table_at(&stream->series.fields, field).text,
-        (const char *)name_table_at(&stream->series.keys, key).text);
-}
-
-void database_routes_note_row(struct source *source, uint32_t writer,
-                              size_t field_count) {
-    const struct database_writer *all = source->set->routes->writers.items;
-    const struct stream *stream = &source->stream;
-    struct series_writers *seen = &source->series_writers;
-
-    if (writer == 0 || all[writer - 1].is_separate || seen->has_warned) {
-        return;
-    }
-    if (seen->generation != stream->numbering.generation) {
-        seen->generation = stream->numbering.generation;
-        seen->writers.count = 0;
-    }
-    if (ARRAY_PAD(&seen->writers, series_index_count(&stream->series)) !=
-        QRES_OK) {
-        return;
-    }
-    for (size_t i = 0; i < field_count; i++) {
-        uint32_t series = stream->series.numbers.items[i];
-        uint32_t previous = seen->writers.items[series];
-
-        if (previous != 0 && previous != writer) {
-            warn_of_shared_series(stream, series, &all[previous - 1].name,
-                                  &all[writer - 1].name);
-            seen->has_warned = true;
-            ARRAY_FREE(&seen->writers);
-            return;
-        }
-        seen->writers.items[series] = writer;
-    }
 }
 
 void database_routes_free(struct database_routes *routes) {

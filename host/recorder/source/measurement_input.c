@@ -157,7 +157,6 @@ int measurement_input_put(struct measurement_input *input,
                           struct fault *fault) {
     struct stream *own = input->origin != NULL ? &input->origin->stream : NULL;
     struct stream *into;
-    bool is_known;
 
     /* Dropping a measurement starts a new generation. */
     into = memo->stream;
@@ -201,12 +200,7 @@ int measurement_input_put(struct measurement_input *input,
     if (own != NULL && own != into) {
         stream_note_time(own, series_seconds(row->time_ns));
     }
-    is_known = memo->generation == into->numbering.generation + 1;
     RETURN_IF_ERROR(stream_put_memoized(into, row, memo, input->now_s, fault));
-    if (!is_known) {
-        database_routes_note_row(into->config.context, input->writer,
-                                 row->field_count);
-    }
     return into == own || add_target(input, into->config.context) == QRES_OK
                ? QRES_OK
                : fault_memory(fault);

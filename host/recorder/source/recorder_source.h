@@ -32,45 +32,25 @@ struct uplink_receiver;
 struct source;
 struct source_set;
 
-struct database_writer {
-    struct stream_owner name;
-    bool is_separate; /* otherwise its rows go to shared streams */
-};
-
 /* Zeroed is empty. */
 struct database_routes {
     struct database_catalog catalog;
     int file; /* of the catalog; while it is open, its inode is not reused */
     bool has_file;
     bool is_loaded;
-    bool must_separate;                    /* this could not be recorded yet */
-    ARRAY(struct database_writer) writers; /* from writer 1 on */
-    struct name_table keys;                /* a writer and a measurement */
-    struct u32_array sources;              /* numbered like the keys */
+    ARRAY(struct stream_owner) writers; /* from writer 1 on */
+    struct name_table keys;             /* a writer and a measurement */
+    struct u32_array sources;           /* numbered like the keys */
 };
 
-/* Who wrote the series of a stream in a single namespace. Zeroed is empty. */
-struct series_writers {
-    struct u32_array writers; /* by series */
-    uint64_t generation;      /* of the stream's numbering */
-    bool has_warned;
-};
-
-/*
- * Records whether the databases are separate. Call it before anything else is
- * written to a new state directory.
- */
-void database_routes_open(struct database_routes *routes, const char *state,
-                          bool should_separate);
+/* Stores the catalog if the state directory has no current one. */
+void database_routes_open(struct database_routes *routes, const char *state);
 /* Logs the configured streams that will take a name over from a database. */
 void database_routes_warn(const struct source_set *set);
 /* Finds the writer of a request. Returns as database_begin_write(). */
 int database_routes_select(struct database_routes *routes, const char *database,
                            const char *policy, uint32_t *writer,
                            struct fault *fault);
-/* Warns if another writer wrote one of the series of the stream's last row. */
-void database_routes_note_row(struct source *source, uint32_t writer,
-                              size_t field_count);
 void database_routes_free(struct database_routes *routes);
 
 /* ==== Measurement input (measurement_input.c) ============================= */
@@ -211,7 +191,6 @@ struct source {
     uv_loop_t *loop;
     struct source_set *set; /* that it belongs to */
     struct measurement_input measurements;
-    struct series_writers series_writers;
     const struct uplink_settings *uplink_settings; /* NULL: it carries rows */
     struct uplink_input *uplinks;        /* with those, once it is open */
     struct predictive_input *predictive; /* if its stream has a link */

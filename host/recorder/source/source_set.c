@@ -164,7 +164,6 @@ static void clear_dropped_source(struct source *source) {
     const struct stream_stats stats = source->stream.stats;
     struct row_numbering numbering;
 
-    ARRAY_FREE(&source->series_writers.writers);
     source_free(source, false);
     numbering = source->stream.numbering;
     *source = (struct source){
@@ -495,7 +494,6 @@ void source_set_close(struct source_set *set) {
 
 void source_set_free(struct source_set *set, bool has_time) {
     for (size_t i = 0; i < set->count; i++) {
-        ARRAY_FREE(&set->sources[i].series_writers.writers);
         source_free(&set->sources[i], has_time);
     }
     free(set->sources);

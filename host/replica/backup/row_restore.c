@@ -251,11 +251,7 @@ static int restore_policy(const struct stream_restore *work, const char *name) {
     struct database_catalog now;
 
     if (database_catalog_read(&now, work->all->state, work->fault) == QRES_OK &&
-        !now.is_separate) {
-        (void)fault_set(work->fault, QRES_E_ARG,
-                        "the backup has separate databases; start the recorder "
-                        "with separate-databases = yes");
-    } else if (work->fault->result == QRES_OK && saved != NULL) {
+        saved != NULL) {
         const struct database *found = database_find(&now, database);
         const struct database_change change = {
             .action = found == NULL ? DATABASE_CREATE : POLICY_CREATE,
@@ -277,27 +273,11 @@ static int restore_policy(const struct stream_restore *work, const char *name) {
     return work->fault->result;
 }
 
-/* An archive without a catalog would count as a single namespace. */
-static int store_new_catalog(const char *state, struct fault *fault) {
-    static const struct database_change change = {.action = DATABASES_SEPARATE};
-    struct database_catalog now;
-
-    if (database_catalog_read(&now, state, fault) == QRES_OK &&
-        now.is_separate && !now.is_stored && now.damage.result == QRES_OK) {
-        (void)database_change_apply(state, &change, fault);
-    }
-    database_catalog_free(&now);
-    return fault->result;
-}
-
 static int find_restore_target(struct stream_restore *work) {
     char measurement[STREAM_NAME_SIZE];
 
     if (work->target[0] != '\0') {
         return QRES_OK;
-    }
-    if (work->databases->is_separate) {
-        RETURN_IF_ERROR(store_new_catalog(work->all->state, work->fault));
     }
     if (work->owner.database[0] != '\0') {
         RETURN_IF_ERROR(restore_policy(work, ""));

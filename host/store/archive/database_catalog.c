@@ -3,7 +3,6 @@
  *
  * Module: store/archive. Spec: spec/database_catalog.md 2.
  */
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -148,6 +147,20 @@ static int parse_catalog_line(struct database_catalog *catalog, char *line) {
                : QRES_E_DATA;
 }
 
+/* Returns whether any policy had a limit. */
+static bool clear_durations(struct database_catalog *catalog) {
+    bool had_limit = database_policy_days(catalog).longest != 0;
+
+    for (size_t i = 0; i < catalog->databases.count; i++) {
+        const struct database *database = &catalog->databases.items[i];
+
+        for (size_t k = 0; k < database->policies.count; k++) {
+            database->policies.items[k].duration_ns = 0;
+        }
+    }
+    return had_limit;
+}
+
 int database_catalog_parse(struct database_catalog *catalog,
                            struct qres_cell text) {
     struct qres_buffer lines = {0};
@@ -171,7 +184,8 @@ int database_catalog_parse(struct database_catalog *catalog,
     if (result != QRES_OK) {
         database_catalog_free(catalog);
     }
-    catalog->is_separate = is_separate && result == QRES_OK;
+    /* They never deleted a row, and an upgrade must not make them do so. */
+    catalog->had_idle_durations = !is_separate && clear_durations(catalog);
     return result;
 }
 
@@ -194,22 +208,6 @@ static bool read_catalog_file(struct database_catalog *catalog,
     return result == QRES_OK;
 }
 
-/* The copy may be out of date, so its durations must not delete anything. */
-static bool read_catalog_copy(struct database_catalog *catalog) {
-    bool is_read = read_catalog_file(
-        catalog, STATE_PATH(CATALOG_COPY_PATH, catalog->state),
-        &(struct fault){0});
-
-    for (size_t i = 0; i < catalog->databases.count; i++) {
-        const struct database *database = &catalog->databases.items[i];
-
-        for (size_t k = 0; k < database->policies.count; k++) {
-            database->policies.items[k].duration_ns = 0;
-        }
-    }
-    return is_read;
-}
-
 static int add_stream_owner(struct database_catalog *catalog,
                             const char *stream, bool has_copy) {
     struct stream_owner owner;
@@ -220,7 +218,6 @@ static int add_stream_owner(struct database_catalog *catalog,
     if (owner.database[0] == '\0') {
         return QRES_OK;
     }
-    catalog->is_separate = true;
     database = database_find_entry(catalog, owner.database);
     if (database != NULL && database->is_dropped) {
         return QRES_OK;
@@ -233,17 +230,16 @@ static int add_stream_owner(struct database_catalog *catalog,
     return database_catalog_add(catalog, owner.database, &policy);
 }
 
-static bool is_state_unused(const char *state) {
-    return access(STATE_PATH("%s/archive", state), F_OK) != 0 &&
-           errno == ENOENT && access(STATE_PATH("%s/wal", state), F_OK) != 0;
-}
-
 static int derive_catalog(struct database_catalog *catalog) {
-    bool has_copy = read_catalog_copy(catalog);
+    bool has_copy = read_catalog_file(
+        catalog, STATE_PATH(CATALOG_COPY_PATH, catalog->state),
+        &(struct fault){0});
     struct dir_list streams;
     const char *stream;
     int result = QRES_OK;
 
+    /* The copy may be out of date, so its durations must not delete anything. */
+    (void)clear_durations(catalog);
     (void)archive_list_streams(&streams, catalog->state);
     while (result == QRES_OK && (stream = dir_list_next(&streams)) != NULL) {
         if (stream_name_is_stored(stream)) {
@@ -251,11 +247,9 @@ static int derive_catalog(struct database_catalog *catalog) {
         }
     }
     dir_list_close(&streams);
-    if (has_copy || catalog->is_separate) {
+    if (has_copy || catalog->databases.count != 0) {
         (void)fault_set(&catalog->damage, QRES_E_DATA,
                         "databases/catalog is missing");
-    } else {
-        catalog->is_separate = is_state_unused(catalog->state);
     }
     return result;
 }
@@ -300,9 +294,7 @@ static int print_database(struct qres_buffer *text,
 
 int database_catalog_print(const struct database_catalog *catalog,
                            struct qres_buffer *text) {
-    RETURN_IF_ERROR(state_file_print(text, "%s\n",
-                                     catalog->is_separate ? CATALOG_SEPARATE
-                                                          : CATALOG_SHARED));
+    RETURN_IF_ERROR(state_file_print(text, CATALOG_SEPARATE "\n"));
     for (size_t i = 0; i < catalog->databases.count; i++) {
         RETURN_IF_ERROR(print_database(text, &catalog->databases.items[i]));
     }

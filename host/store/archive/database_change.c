@@ -142,11 +142,8 @@ static int insert_database(struct database_catalog *catalog,
             policy.name);
         return QRES_OK;
     }
-    /* In a single namespace, clients rely on this statement to succeed. */
-    return !catalog->is_separate ||
-                   (existing != NULL &&
-                    existing == database_find_policy(database, "") &&
-                    is_same_policy(existing, amend_policy(*existing, change)))
+    return existing != NULL && existing == database_find_policy(database, "") &&
+                   is_same_policy(existing, amend_policy(*existing, change))
                ? QRES_OK
                : refuse_policy_conflict(fault);
 }
@@ -242,9 +239,6 @@ static int edit_catalog(struct database_catalog *catalog,
     case POLICY_DROP:
         remove_dropped(database_find(catalog, change->database), change);
         break;
-    case DATABASES_SEPARATE:
-        catalog->is_separate = true;
-        break;
     case DATABASES_REPAIR:
         break;
     }
@@ -311,7 +305,8 @@ static int update_catalog(struct catalog_update *update, const char *state,
     RETURN_IF_ERROR(edit_catalog(catalog, change, fault));
     RETURN_IF_ERROR(
         fault_code(fault, database_catalog_print(catalog, &update->after)));
-    if (catalog->is_stored && update->before.size == update->after.size &&
+    if (catalog->is_stored && !catalog->had_idle_durations &&
+        update->before.size == update->after.size &&
         memcmp(update->before.data, update->after.data, update->after.size) ==
             0) {
         return folder_keep(path, fault); /* its writer may have crashed */
@@ -360,15 +355,14 @@ int database_begin_write(struct database_catalog *catalog, const char *database,
     struct fault cause = {0};
 
     owner->database[0] = owner->policy[0] = '\0';
-    if (database[0] != '\0' && found == NULL &&
+    if (database[0] == '\0') {
+        return QRES_OK;
+    }
+    if (found == NULL &&
         database_change_apply(catalog->state, &change, &cause) == QRES_OK) {
         database_catalog_free(catalog);
         RETURN_IF_ERROR(database_catalog_read(catalog, catalog->state, fault));
         found = database_find_policy(database_find(catalog, database), policy);
-    }
-    /* A single namespace needs the catalog only to list its databases. */
-    if (database[0] == '\0' || !catalog->is_separate) {
-        return QRES_OK;
     }
     if (found == NULL) {
         (void)fault_set(&cause, QRES_E_IO,

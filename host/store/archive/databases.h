@@ -39,9 +39,9 @@ struct database {
 struct database_catalog {
     const char *state;
     ARRAY(struct database) databases; /* in the order of creation */
-    bool is_separate;                 /* otherwise all streams are shared */
-    bool is_stored;                   /* it comes from an intact file */
-    struct fault damage;              /* why not, if there should be one */
+    bool had_idle_durations; /* those of a single namespace; they now are 0 */
+    bool is_stored;          /* it comes from an intact file */
+    struct fault damage;     /* why not, if there should be one */
 };
 
 /*
@@ -67,9 +67,8 @@ enum database_action {
     POLICY_CREATE,
     POLICY_ALTER,
     POLICY_DROP,
-    DATABASE_WRITE,     /* creates what a write names, if it is missing */
-    DATABASES_SEPARATE, /* ends the single namespace, permanently */
-    DATABASES_REPAIR    /* stores the derived catalog if the file is damaged */
+    DATABASE_WRITE, /* creates what a write names, if it is missing */
+    DATABASES_REPAIR /* stores the catalog as it was read, unless the file is current */
 };
 
 struct database_change {
@@ -111,7 +110,7 @@ int stream_owner_read(const char *state, const char *stream,
 
 /*
  * Appends the stored names of the streams that a query sees, shared ones
- * included. `policy` is "" for the default policy, or NULL for all policies.
+ * included. `database` is "" for all streams. `policy` is "" for the default policy, or NULL for all policies.
  * An empty `measurement` selects all; stream_name_measurement() gives that of a
  * stream. One measurement may have several streams. Those whose rows were all
  * deleted are listed too.

@@ -292,37 +292,28 @@ int database_stream_for_write(const char *state, const char *database,
 /* ---- reading ------------------------------------------------------------ */
 
 static bool is_stream_visible(const char *state, const char *stream,
-                              const struct database *database,
-                              const char *policy) {
+                              const char *database, const char *policy) {
     struct stream_owner owner;
 
     (void)stream_owner_read(state, stream, &owner, &(struct fault){0});
     return owner.database[0] == '\0' ||
-           (strcmp(owner.database, database->name) == 0 &&
-            (policy == NULL ||
-             strcmp(owner.policy,
-                    policy[0] != '\0' ? policy : database->default_policy) ==
-                 0));
+           (strcmp(owner.database, database) == 0 &&
+            (policy == NULL || strcmp(owner.policy, policy) == 0));
 }
 
-/* The only names that a query in one policy or a single namespace can see. */
+/* The only names that a query in one policy can see. */
 static int list_candidates(const char *state, const char *plain,
-                           const struct database *database, const char *policy,
+                           const char *database, const char *policy,
                            struct string_array *names, struct fault *fault) {
     struct stream_locator locator = {.state = state};
     struct stream_owner owner = {"", ""};
     char qualifier[1 + 2 * STREAM_NAME_SIZE] = "@";
-    const char *const endings[] = {"", "@@",
-                                   database != NULL ? qualifier : NULL, NULL};
+    const char *const endings[] = {"", "@@", qualifier, NULL};
     int result = QRES_OK;
 
-    if (database != NULL) {
-        database_name_copy(owner.database, database->name);
-        database_name_copy(owner.policy, policy[0] != '\0'
-                                             ? policy
-                                             : database->default_policy);
-        print_qualifier(&owner, qualifier + 1);
-    }
+    database_name_copy(owner.database, database);
+    database_name_copy(owner.policy, policy);
+    print_qualifier(&owner, qualifier + 1);
     for (size_t i = 0; endings[i] != NULL && result == QRES_OK; i++) {
         char stored[STREAM_NAME_SIZE];
         int found = find_stored_stream(
@@ -348,8 +339,7 @@ int database_list_streams(const struct database_catalog *catalog,
                           const char *database, const char *policy,
                           struct qres_cell measurement,
                           struct string_array *streams, struct fault *fault) {
-    const struct database *entry =
-        catalog->is_separate ? database_find_entry(catalog, database) : NULL;
+    const struct database *entry = database_find_entry(catalog, database);
     const char *state = catalog->state;
     char plain[STREAM_NAME_SIZE];
     struct dir_list all = {.stream = NULL};
@@ -361,28 +351,23 @@ int database_list_streams(const struct database_catalog *catalog,
         return QRES_OK;
     }
     size = strlen(plain);
+    if (entry != NULL && policy != NULL && policy[0] == '\0') {
+        policy = entry->default_policy;
+    }
     result =
-        size != 0 &&
-                (!catalog->is_separate || (entry != NULL && policy != NULL))
-            ? list_candidates(state, plain, entry, policy, &all.names, fault)
+        size != 0 && entry != NULL && policy != NULL
+            ? list_candidates(state, plain, database, policy, &all.names, fault)
             : archive_open_streams(&all, state, fault);
     while (result == QRES_OK && (name = dir_list_next(&all)) != NULL) {
         if ((size == 0 || is_of_measurement(name, plain)) &&
             stream_name_is_stored(name) && !stream_name_is_internal(name) &&
-            (entry == NULL || is_stream_visible(state, name, entry, policy))) {
+            (database[0] == '\0' ||
+             is_stream_visible(state, name, database, policy))) {
             result = string_array_add(streams, name);
         }
     }
     dir_list_close(&all);
     return fault_code(fault, result);
-}
-
-static bool is_shared_namespace(const char *state) {
-    struct database_catalog catalog;
-
-    (void)database_catalog_read(&catalog, state, &(struct fault){0});
-    database_catalog_free(&catalog);
-    return !catalog.is_separate;
 }
 
 static bool has_plain_name(struct stream_locator *locator,
@@ -397,8 +382,7 @@ static bool has_plain_name(struct stream_locator *locator,
     }
     (void)stream_owner_read(state, qualified, &named, &(struct fault){0});
     (void)stream_owner_read(state, plain, &actual, &(struct fault){0});
-    return is_same_owner(&named, &actual) ||
-           (actual.database[0] == '\0' && is_shared_namespace(state));
+    return is_same_owner(&named, &actual);
 }
 
 static bool resolve_usual_name(struct stream_locator *locator,
@@ -528,8 +512,7 @@ struct policy_days
 database_policy_days(const struct database_catalog *catalog) {
     struct policy_days all = {0, 0};
 
-    for (size_t i = 0; catalog->is_separate && i < catalog->databases.count;
-         i++) {
+    for (size_t i = 0; i < catalog->databases.count; i++) {
         const struct database *database = &catalog->databases.items[i];
 
         for (size_t k = 0; k < database->policies.count; k++) {
