@@ -388,6 +388,7 @@ static int delete_locked(struct deletion_work *work) {
     (void)unlink(STATE_PATH("%s/watched/%s:checks:last", state, stream));
     if (is_whole_stream(request)) {
         (void)unlink(STATE_PATH("%s/watched/%s:witness", state, stream));
+        (void)unlink(STATE_PATH(SUMMARY_MARK_PATH, state, stream));
     }
     if (is_deleted_key(request, qres_cell_of(""))) {
         (void)unlink(STATE_PATH("%s/watched/:last", state));

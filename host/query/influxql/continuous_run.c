@@ -141,7 +141,7 @@ static int compute_window(struct continuous_pass *pass,
     continuous = iql_read_continuous(&query, pass->entry->text);
     if (continuous != NULL) {
         iql_set_time_range(&query, continuous->select, window);
-        row_count = iql_store_result(&query, continuous->select);
+        row_count = iql_store_result(&query, continuous->select, true);
     }
     pass->report.run_count++;
     pass->report.row_count += iql_is_ok(&query) ? row_count : 0;

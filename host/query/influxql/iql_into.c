@@ -11,7 +11,11 @@
 
 #include "databases.h"
 #include "row_delivery.h"
+#include "series_store.h"
+#include "state_file.h"
 #include "store_row.h"
+#include "stream_catalog.h"
+#include "stream_delete.h"
 
 /* ---- databases and policies --------------------------------------------- */
 
@@ -82,7 +86,9 @@ static void resolve_into_target(struct iql_query *query,
 struct into_stage {
     struct row_sink sink;
     const struct iql_plan *plan;
+    struct qres_cell source;      /* its measurement */
     struct qres_cell measurement; /* of the target */
+    bool is_continuous;
     struct qres_buffer key;
     bool has_rows; /* with that key */
     uint64_t series_count;
@@ -153,6 +159,41 @@ static void build_into_row(struct into_stage *into,
     }
 }
 
+/* Whether the rows are aggregates, or a copy of summaries such as a rename. */
+static bool stores_summaries(const struct into_stage *into) {
+    const struct iql_plan *plan = into->plan;
+    struct name_table sources = {0};
+    bool is_aggregate = iql_call_count(plan) != 0 || plan->has_subquery;
+    bool is_summary = true;
+
+    iql_catalog_streams(plan->query, plan->statement, into->source, &sources);
+    for (uint32_t i = 0; i < sources.count; i++) {
+        const char *stream = (const char *)name_table_at(&sources, i).text;
+
+        is_summary &= strcmp(stream, into->delivery.stream) != 0 &&
+                      (is_aggregate ||
+                       platform_exists(STATE_PATH(
+                           SUMMARY_MARK_PATH, into->delivery.state, stream)));
+    }
+    name_table_free(&sources);
+    return is_summary;
+}
+
+/* Filling a gap in a sensor's stream must not make it outlast all others. */
+static int mark_summaries(const struct into_stage *into, struct fault *fault) {
+    const char *state = into->delivery.state;
+    const char *stream = into->delivery.stream;
+    const char *path = STATE_PATH(SUMMARY_MARK_PATH, state, stream);
+    struct dropped_probe probe = {0};
+    bool is_marked =
+        !platform_exists(path) && stores_summaries(into) &&
+        (into->is_continuous || !series_store_exists(state, stream) ||
+         stream_is_dropped(&probe, state, stream));
+
+    series_log_free(&probe.log);
+    return is_marked ? state_file_mark(path, fault) : QRES_OK;
+}
+
 static int put_into_row(struct row_sink *sink, int64_t time_ns,
                         const struct series_value *values) {
     struct into_stage *into = (struct into_stage *)sink;
@@ -179,12 +220,13 @@ static int put_into_row(struct row_sink *sink, int64_t time_ns,
             into->delivery.state, statement->target->database,
             statement->target->policy, into->measurement, into->delivery.stream,
             fault));
+        RETURN_IF_ERROR(mark_summaries(into, fault));
     }
     return row_delivery_put(&into->delivery, &row, fault);
 }
 
 static uint64_t store_measurement(const struct iql_plan *plan,
-                                  struct qres_cell name) {
+                                  struct qres_cell name, bool is_continuous) {
     const struct iql_node *target = plan->statement->target->measurement;
     const struct iql_limit series = plan->statement->series;
     struct iql_query *query = plan->query;
@@ -194,6 +236,8 @@ static uint64_t store_measurement(const struct iql_plan *plan,
         .sink = {.select_key = select_into_key, .put_row = put_into_row},
         .plan = plan,
         .last_ns = INT64_MIN,
+        .source = name,
+        .is_continuous = is_continuous,
         .measurement = target != NULL ? target->name : name,
         .delivery.state = query->request->state};
 
@@ -216,7 +260,7 @@ static uint64_t store_measurement(const struct iql_plan *plan,
 }
 
 uint64_t iql_store_result(struct iql_query *query,
-                          struct iql_statement *statement) {
+                          struct iql_statement *statement, bool is_continuous) {
     const struct iql_node *target = statement->target->measurement;
     const struct iql_block *mark = query->blocks;
     struct iql_plan *plan;
@@ -236,7 +280,8 @@ uint64_t iql_store_result(struct iql_query *query,
     for (uint32_t i = 0; plan != NULL && is_source_intact(query) &&
                          i < plan->measurements.count;
          i++) {
-        count += store_measurement(plan, name_table_at(&plan->measurements, i));
+        count += store_measurement(plan, name_table_at(&plan->measurements, i),
+                                   is_continuous);
     }
     iql_release(query, mark);
     return count;
@@ -259,7 +304,7 @@ void iql_select_into(struct iql_query *query, struct iql_statement *statement,
     static const struct iql_node column = {
         .alias = {(const uint8_t *)"written", sizeof "written" - 1}};
     const struct series_value count =
-        value_of_integer((int64_t)iql_store_result(query, statement));
+        value_of_integer((int64_t)iql_store_result(query, statement, false));
     /* The output keeps its table until the end of the statement. */
     struct iql_plan *plan = iql_allocate(query, sizeof *plan, NULL);
     struct iql_statement *plain = iql_make_statement(query);

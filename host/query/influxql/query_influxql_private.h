@@ -565,7 +565,7 @@ void iql_complete_place(struct iql_query *query,
 
 /* Returns the number of rows, which are durable unless there is an error. */
 uint64_t iql_store_result(struct iql_query *query,
-                          struct iql_statement *statement);
+                          struct iql_statement *statement, bool is_continuous);
 /* The same, with that number as the answer. */
 void iql_select_into(struct iql_query *query, struct iql_statement *statement,
                      struct iql_output *output);

@@ -60,8 +60,8 @@ static void report_old_defaults(const struct settings *settings) {
         settings_origin(settings, "eviction-order") == NULL) {
         news("the state directory is from release 0.5 or earlier, so keep-size "
              "deletes whole files in their order of arrival; set "
-             "eviction-order = timestamp to delete the oldest days, including "
-             "their summaries, or eviction-order = arrival to confirm this");
+             "eviction-order = timestamp to delete the oldest days, or "
+             "eviction-order = arrival to confirm this");
     }
 }
 

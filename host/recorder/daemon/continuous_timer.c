@@ -93,15 +93,6 @@ void continuous_timer_tick(struct continuous_timer *timer,
             : (int64_t)settings_sync_ms(set->settings) + SYNC_MARGIN_MS;
     int64_t now_ns = wall_clock_ns() - delay_ms * 1000000;
 
-    if (timer->total.query_count != 0 && set->settings->keep_size != 0 &&
-        !timer->has_warned_of_size &&
-        !settings_deletes_by_arrival(set->settings)) {
-        timer->has_warned_of_size = true;
-        news("warning: keep-size deletes the results of continuous queries "
-             "with the days that they summarise; to keep them longer, let a "
-             "retention policy expire their source before the archive reaches "
-             "that size");
-    }
     if (version == 0) {
         timer->total.query_count = 0;
     } else if (timer->child == NULL &&

@@ -41,7 +41,6 @@ struct continuous_timer {
     uint64_t version; /* of the definitions when the last child started */
     int64_t started_ns;
     struct continuous_report total;
-    bool has_warned_of_size;
     bool is_stopped;
 };
 

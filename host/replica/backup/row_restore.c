@@ -23,6 +23,7 @@
 #include "row_time.h"
 #include "series_run.h"
 #include "series_scan.h"
+#include "stream_catalog.h"
 #include "wall_clock.h"
 
 /* The hours that rollups have of each key. Zeroed is empty. */
@@ -375,6 +376,11 @@ static int deliver_missing_rows(struct stream_restore *work,
         return QRES_OK;
     }
     RETURN_IF_ERROR(find_restore_target(work));
+    if (platform_exists(
+            STATE_PATH(SUMMARY_MARK_PATH, all->source, work->stream))) {
+        RETURN_IF_ERROR(state_file_mark(
+            STATE_PATH(SUMMARY_MARK_PATH, all->state, work->target), fault));
+    }
     memcpy(series->delivery.stream, work->target, sizeof work->target);
     filter.fields = &no_fields;
     RETURN_IF_ERROR(series_scan_open(&series->live, all->state, work->target,

@@ -88,6 +88,8 @@ const struct state_entry state_table[] = {
      .contents = "Its copy during compaction"},
     {"archive/*/owner", SYNC_ALWAYS, COPY_ROWS, &owner_file_kind,
      .contents = "The database and retention policy of the stream"},
+    {"archive/*/summary", SYNC_NAME, COPY_ROWS,
+     .contents = "Marks a stream of summaries, which keep-size deletes last"},
     {"archive/*/time-zone", SYNC_ALWAYS, COPY_ROWS, &zone_file_kind,
      .contents = "The time zone of its daily files"},
     {"archive/*/time-columns", SYNC_ALWAYS, COPY_ROWS, &sealed_file_kind,

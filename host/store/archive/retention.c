@@ -146,11 +146,16 @@ static uint32_t find_oldest_day(const struct retention_clock *clock,
 static int add_files(struct retention_pass *pass,
                      struct stream_catalog *catalog, uint32_t policy_day,
                      struct fault *fault) {
+    bool is_summary =
+        access(STATE_PATH(SUMMARY_MARK_PATH, pass->state, catalog->stream),
+               F_OK) == 0;
+
     RETURN_IF_ERROR(
         stream_catalog_read_arrivals(catalog, pass->recent_day, fault));
     for (size_t i = 0; i < catalog->files.count; i++) {
         struct aged_file file = {.catalog = catalog,
-                                 .stored = &catalog->files.items[i]};
+                                 .stored = &catalog->files.items[i],
+                                 .is_summary = is_summary};
         struct segment *extent = &file.stored->extent;
 
         if (catalog->rollups.count != 0) {

@@ -24,6 +24,7 @@ struct aged_file {
     uint64_t size;              /* of both */
     uint32_t day;               /* from which its age counts */
     bool is_past_policy;        /* older than the duration of its policy */
+    bool is_summary;            /* keep-size deletes it after all other rows */
     bool is_spared;             /* by the guard */
 };
 

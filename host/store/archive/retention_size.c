@@ -15,6 +15,7 @@
 #define TRIMS_PATH    "%s/retention-trims"
 #define LISTING_TRIES 10
 #define RANK_NONE     INT64_C(-100000000)
+#define RANK_SUMMARY  INT64_C(10000000)  /* added for summaries */
 #define RANK_UNSENT   INT64_C(100000000) /* added for rows that are needed */
 
 /* A trim frees neither the framing nor, for certain, a share of the rest. */
@@ -79,15 +80,23 @@ static int visit_ranked_files(struct size_pass *work, ranked_file_visit *visit,
         result = late_groups_add(&work->groups, &batches);
     }
     work->doubtful_days.items[work->stream] =
-        late_batches_find_doubtful(&batches, work->recent_rank - 2);
+        pass->files.count != 0 && pass->files.items[0].is_summary
+            ? INT64_MAX
+            : late_batches_find_doubtful(&batches, work->recent_rank - 2);
     late_batches_free(&batches);
     return result;
+}
+
+/* What is added to the ranks of a file, so that it is deleted after others. */
+static int64_t rank_offset(const struct aged_file *file) {
+    return (file->is_spared ? RANK_UNSENT : 0) +
+           (file->is_summary ? RANK_SUMMARY : 0);
 }
 
 /* The last rank that a cut removes from a file. */
 static int64_t limit_cut(const struct size_pass *work,
                          const struct aged_file *file, int64_t cut) {
-    cut -= file->is_spared ? RANK_UNSENT : 0;
+    cut -= rank_offset(file);
     return cut < work->recent_rank ? cut : work->recent_rank - 1;
 }
 
@@ -96,7 +105,7 @@ static int64_t limit_cut(const struct size_pass *work,
 static int add_saving(struct size_pass *work, const struct ranked_file *file,
                       int64_t rank, uint64_t size) {
     const struct day_saving saving = {
-        rank + (file->aged->is_spared ? RANK_UNSENT : 0), size, work->stream,
+        rank + rank_offset(file->aged), size, work->stream,
         catalog_is_segment(file->aged->stored), file->first != file->last};
 
     return rank < work->recent_rank ? ARRAY_PUSH(&work->savings, saving)
@@ -249,7 +258,7 @@ static int choose_cuts(struct size_pass *work, struct fault *fault) {
     pass->result->has_recent_excess = size > pass->limits->bytes;
     /* A segment that reaches today has no saving until it is divided. */
     if (pass->result->has_recent_excess) {
-        work->last_rank = work->recent_rank + RANK_UNSENT;
+        work->last_rank = work->recent_rank + RANK_UNSENT + RANK_SUMMARY;
     }
     return QRES_OK;
 }
@@ -397,7 +406,8 @@ static int fit_by_timestamp(const char *state, const struct retention *limits,
 /* ---- whole files, in their order of arrival ----------------------------- */
 
 static uint64_t rank_whole_file(const struct aged_file *file) {
-    return (uint64_t)file->is_spared << 63 | (uint64_t)file->day << 32 |
+    return (uint64_t)file->is_spared << 63 | (uint64_t)file->is_summary << 62 |
+           (uint64_t)file->day << 32 |
            (catalog_is_segment(file->stored) ? UINT32_MAX
                                              : file->stored->extent.first_day);
 }

@@ -40,6 +40,9 @@ int log_gaps_find(const char *state, bool settles, struct damage_list *found,
  * atomically and survives compaction and copying, unlike a modification time.
  */
 
+/* An empty file that marks a stream of summaries (spec/continuous.md 1). */
+#define SUMMARY_MARK_PATH "%s/archive/%s/summary"
+
 struct catalog_file {
     char *path;
     struct segment extent; /* a day file has no sequences */
