@@ -181,15 +181,16 @@ def check_rows_of_0_4(site):
 
 
 def continued_state(build, work):
-    """All databases still share one namespace, so dropping one deletes nothing."""
+    """The rows of the single namespace stay shared, and new ones do not."""
     archive = STORED / "upgraded/continued.tar.xz"
     with Target() as target, DatabaseSite(build, work, archive) as site:
         site.set_clock(CONTINUED_S + 600)
         check_valve(site, "state", house=[1, 2], garage=[1, 2])
         site.resume(target, CONTINUED_S + 600)
         write_valve(site, "garage", 3)
+        check_valve(site, house=[1, 2], garage=[1, 2, 3])
         site.execute("DROP DATABASE garage")
-        check_valve(site, house=[1, 2, 3])
+        check_valve(site, house=[1, 2])
         site.stop()
         site.tend()
         check_rows_of_0_4(site)

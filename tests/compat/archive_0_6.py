@@ -146,7 +146,7 @@ def settings(build, work):
     """shown.ini is not a valid input, because --show hides the paths of targets."""
     shown = parse_settings((STORED / "settings/shown.ini").read_bytes())
     lost = shown - show_settings(build, work, STORED / "settings/added.ini")
-    assert not lost, lost
+    assert lost == {("[security]", "separate-databases", "no")}, lost  # retired
 
 
 CASES = (crashed_recorder, stopped_recorder, backup, settings)

@@ -186,7 +186,7 @@ mqtt-events mqtt-naming sync max-body max-rate max-query-seconds max-query-point
 http-hosts uplinks schema uplink-port max-devices link predictor forward
 forward-interval forward-credentials-file forward-ca-file forward-cert-file
 forward-key-file forward-secret-file site receive receive-secret-file forward-kind
-arrival-time tls-cert-file tls-key-file separate-databases notify late-after
+arrival-time tls-cert-file tls-key-file notify late-after
 anomaly-shape anomaly-peers rule series write-token-file acknowledge contacts
 model-history model-history-size submission-expiry notify-repeat ntfy
 ntfy-credentials-file ntfy-ca-file webhook webhook-credentials-file webhook-ca-file
@@ -238,6 +238,9 @@ def every_released_key_is_accepted_in_a_file(work: Path) -> None:
             sections[section] += f"{key if each == name else each} = {text}\n"
         done = show(work, "".join(head + lines for head, lines in sections.items()))
         assert (rows[name]["alias"] or name, given[name]) in shown_values(done), key
+    for head in "", "[security]\n":
+        done = show(work, head + "separate-databases = no\n")
+        assert done.returncode == 0 and done.stderr.count("retired key") == 1, done
     for key in "keep", "keep-day", "kep-days":  # no release completed a key in a file
         done = show(work, f"{key} = 3\n")
         assert done.returncode == 2 and f'unknown key "{key}"' in done.stderr, done

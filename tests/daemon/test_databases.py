@@ -204,32 +204,31 @@ def release_0_4_keeps_its_rows(node):
     retained = set(rollups(node))
     server = Influx(node, *QUIET, QRES_CLOCK=clock(END_0_4_S))
     start_iobroker(server)
-    assert server.write("n,id=b v=1", "/write?db=b").status == 204
-    put(server, "db=iobroker", 1, name="n")
-    put(server, "db=b", 1)
-    put(server, "db=iobroker", 2)
-    names = ask(server, "SHOW DATABASES")
-    assert ["iobroker"] in names and ["b"] in names
-    ask(server, "DROP RETENTION POLICY autogen ON b; DROP DATABASE b")
+    for value, database in enumerate(("iobroker", "b")):
+        put(server, f"db={database}", value, name="climate")
     server.stop()
-    assert node.said.count("write the same series") == 1, node.said
-    assert column(node, "m@iobroker@autogen", "v") == ["2"]
-
+    for value, database in enumerate(("iobroker", "b")):
+        assert read(node.state, f"{database}..climate WHERE id = 'a'") == [value]
     run_at(node, END_0_4_S + 5 * DAY_S, "", *QUIET)
-    run_at(node, END_0_4_S + 5 * DAY_S, "", *QUIET, "--separate-databases", "yes")
-    server = Influx(node, *QUIET, QRES_CLOCK=clock(END_0_4_S + 5 * DAY_S))
-    start_iobroker(server)
-    put(server, "db=iobroker", 3, T0 + 1)
-    put(server, "db=iobroker", 3, name="climate")
-    put(server, "db=b", 4, T0 + 1)
-    server.stop()
-    assert read(node.state, "iobroker..m") == [2, 3]
-    run_at(node, END_0_4_S + 10 * DAY_S, "", *QUIET)
-    assert read(node.state, "m") == [2, 4]
+    assert read(node.state, "climate WHERE id = 'a'") == [1]
     execute(node.state, "DROP DATABASE iobroker")
     for name, rows in before.items():
         assert table(node, name) == rows, name
     assert retained & set(rollups(node))
+
+
+def idle_durations_stay_without_effect(node):
+    """Up to release 0.7, no policy of a single namespace expired rows."""
+    text = "qres databases 1 shared\nd a p\np p 86400000000000 0 1\n98b14541\n"
+    catalog = node.state / "databases/catalog"
+    catalog.parent.mkdir(parents=True)
+    catalog.write_text(text)
+    server = Influx(node, *QUIET, QRES_CLOCK=clock(T0))
+    put(server, "db=a", 1)
+    server.stop()
+    assert "are now unlimited" in node.said, node.said
+    run_at(node, T0 + 5 * DAY_S, "", *QUIET)
+    assert read(node.state, "a..m") == [1] and "unlimited" not in node.said
 
 
 def forwarding_keeps_databases_apart(node):
@@ -309,6 +308,7 @@ CASES = (
     rollups_end_with_their_policy,
     damage_deletes_nothing,
     release_0_4_keeps_its_rows,
+    idle_durations_stay_without_effect,
     forwarding_keeps_databases_apart,
     statements_survive_faults,
     first_writes_survive_faults,

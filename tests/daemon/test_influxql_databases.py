@@ -71,7 +71,7 @@ def a_union_answers_as_one_stream(node):
         assert '"values"' in expected, expected
         assert send(server, text.format("parts")).text == expected, text
     count = "SELECT count(v) FROM parts"
-    assert cells(server, count, db="unknown", rp="any") == [2700]
+    assert cells(server, count, db="unknown", rp="any") == [900]
     assert cells(server, count, db="a", rp="any") == [900]
     assert cells(server, f"{count}, b.p.parts", db="a") == [2250]
     options = ("--state", node.state, "--database", "a")
@@ -91,25 +91,6 @@ def many_measurements_share_the_log(node):
     assert cells(server, "SELECT v FROM /m/") == list(range(10, 30))
     assert len(cells(server, "SHOW TAG VALUES WITH KEY = id")) == 20
     assert cells(server, "SHOW DATABASES") == ["qres"]
-    server.stop()
-
-
-def a_single_namespace_accepts_any_name(node):
-    (node.state / "archive" / "old").mkdir(parents=True)
-    server = Influx(node, *QUIET)
-    assert cells(server, "SHOW DATABASES") == ["qres"]
-    assert cells(server, "SHOW DATABASES", db="d") == ["d"]
-    write(server, [f"m v=1 {T0}"], "db=a")
-    for text in (
-        "CREATE DATABASE IF NOT EXISTS my-db",
-        "CREATE DATABASE a WITH DURATION 1s",
-        "CREATE DATABASE a WITH DURATION 1d NAME other",
-        "ALTER RETENTION POLICY autogen ON d DURATION 52w",
-        "DROP RETENTION POLICY autogen ON a",
-        "DROP DATABASE a",
-    ):
-        assert cells(server, f"{text}; SELECT v FROM anything.m", db="a") == [1], text
-    assert "one namespace" in result(server, "DROP DATABASE d")["messages"][0]["text"]
     server.stop()
 
 
@@ -142,17 +123,17 @@ def a_database_deletes_its_own_measurement(node):
 
 
 def replies_name_all_shared_streams(node):
-    (node.state / "archive").mkdir(parents=True)  # a single namespace
     server = Influx(node, *QUIET)
     names = [f"{'m' * 80}{i}" for i in range(10, 30)]
-    write(server, [f"{name},id=a v=1 1" for name in names], "db=a")
+    write(server, [f"{name},id=a v=1 1" for name in names])
+    cells(server, "CREATE DATABASE a")
     assert named_streams(server, "DELETE FROM /m/", "skipped", db="a") == names
     assert named_streams(server, "DELETE WHERE id = 'a'", "applied", db="a") == names
     assert cells(server, "SELECT v FROM /m/") == []
     server.stop()
 
 
-def an_unknown_database_is_only_read(node):
+def an_unknown_database_has_only_shared_streams(node):
     server = Influx(node, *QUIET)
     write(server, ["m v=1 1", "one v=1 1", "two v=1 1"], "db=a")
     write(server, ["m v=10 1", "two v=10 1"], "db=a&rp=long")
@@ -169,19 +150,20 @@ def an_unknown_database_is_only_read(node):
     ):
         found = result(server, f"SELECT v INTO a..m FROM {source}", db=database)
         assert error in found.get("error", ""), (source, found)
-    for source, database, total, is_mixed in (
-        ("m", "a", 1, False),
-        ("m", "A", 111, True),
-        ("(SELECT v FROM A..m)", "a", 111, True),
-        ("two", "A", 11, True),
-        ("one", "A", 1, False),
-        ("both", "A", 105, False),
-    ):
+    for source, database, total in (("m", "a", 1), ("both", "A", 5), ("/./", "A", 5)):
         text = f"SELECT v INTO a..c FROM qres..shared; SELECT sum(v) FROM {source}"
         found = result(server, text, db=database)
         assert found["series"][0]["values"] == [[0, total]], found
-        assert ("not found: A;" in str(found.get("messages"))) == is_mixed, found
-    assert "mixes" in send(server, "SHOW MEASUREMENTS ON A").text
+    for text in (
+        "SELECT sum(v) FROM m",
+        "SELECT sum(v) FROM (SELECT v FROM A..m)",
+        "SELECT sum(v) FROM /^one$/",
+        "DROP MEASUREMENT both",
+    ):
+        assert result(server, text, db="A")["error"] == "database not found: A", text
+    assert cells(server, "SELECT v FROM absent", db="A") == []
+    assert cells(server, "SHOW SERIES ON A") == ["both", "shared"]
+    assert cells(server, "SHOW MEASUREMENTS ON A") == ["both", "shared"]
     server.stop()
 
 
@@ -221,10 +203,9 @@ if __name__ == "__main__":
             [
                 a_union_answers_as_one_stream,
                 many_measurements_share_the_log,
-                a_single_namespace_accepts_any_name,
                 a_database_deletes_its_own_measurement,
                 replies_name_all_shared_streams,
-                an_unknown_database_is_only_read,
+                an_unknown_database_has_only_shared_streams,
                 only_writers_change_databases,
             ]
         )

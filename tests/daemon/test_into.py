@@ -173,7 +173,7 @@ def rows_with_equal_times_are_not_dropped(node):
     assert command(node.state, rename.format("c")) == []
 
 
-def one_namespace_keeps_its_raw_rows(node):
+def release_0_4_keeps_its_raw_rows(node):
     frozen = ROOT / "tests/compat/released/0.4/stored/recorder/state.tar.gz"
     with tarfile.open(frozen) as archive:
         archive.extractall(node.folder)
@@ -181,15 +181,8 @@ def one_namespace_keeps_its_raw_rows(node):
     assert (
         ask(server, "CREATE RETENTION POLICY p ON d DURATION INF REPLICATION 1") == []
     )
-    select = "SELECT sum(v) AS v INTO {} FROM {} GROUP BY time(1m)"
-    for places in (
-        ("p.a", "a"),
-        ("p.:MEASUREMENT", "(SELECT v FROM a)"),
-        ("e..a", "a"),
-    ):
-        for text in (select.format(*places), continuous("q", select.format(*places))):
-            assert "separate-databases" in ask(server, text), text
-    assert ask(server, select.format("p.b", "a") + "; SELECT v FROM b") == [[60, 4]]
+    select = "SELECT sum(v) AS v INTO p.a FROM a GROUP BY time(1m)"
+    assert ask(server, select + "; SELECT v FROM p.a") == [[60, 4]]
     assert ask(server, "SELECT v FROM a") == [[60, 1], [61, 3]]
 
 
@@ -345,7 +338,7 @@ CASES = [
     a_damaged_source_is_not_renamed,
     rollups_of_expired_rows_are_not_dropped,
     rows_with_equal_times_are_not_dropped,
-    one_namespace_keeps_its_raw_rows,
+    release_0_4_keeps_its_raw_rows,
     the_stream_of_a_source_is_no_target,
     malformed_batches_are_refused,
     a_copy_survives_each_fault,

@@ -7,14 +7,16 @@ Usage: test_restore_rows.py BUILD [STRIDE] [CASE...]. Prints TAP.
 import os
 import shutil
 import sys
+import time
 from pathlib import Path
 from tempfile import gettempdir
+from types import SimpleNamespace
 
 from command_faults import sweep
 from forward_peers import Mock, forward
-from harness import COUNT, clock, main, run_program, stamp
+from harness import COUNT, DAY_S, clock, main, run_program, stamp
 from influx_recorder import Influx, column, segments, table
-from influxql_command import QUIET, T0, result
+from influxql_command import QUIET, T0, result, values
 from test_influxql_databases import cells, send, write
 from test_repeated_rows import expire, put, totals
 
@@ -81,6 +83,71 @@ def a_range_keeps_newer_values(node):
     qres(node, "restore", *span(2, 6))
     assert column(node, "m", "v") == ["2", "99", "5", "8", "99"]
     assert column(node, "o", "v") == ["2", "3", "5", "8"]
+
+
+def back_up_on(node, day, *words):
+    now = os.environ | {"QRES_CLOCK": clock(int(time.time()) + day * DAY_S)}
+    words = ("backup", "--state", node.state, node.folder / "backup", *words)
+    done = run_program("qres", *words, env=now)
+    assert done.returncode == 0, done
+
+
+def deleted_rows_stay_for_30_days(node):
+    """Each deletion has its own 30 days, also in a table, which has no tombstone."""
+    assert node.record("time,v\n" + table_text(range(4)), *QUIET) == 0
+    rows, backup = table(node, "x"), node.folder / "backup"
+    back_up_on(node, 0)
+    for day, minute in (1, 0), (2, 1), (20, 2):
+        result(node.state, f"DELETE FROM x WHERE time = {T0 + 60 * minute}s")
+        back_up_on(node, day)
+    for day, first in (30, 0), (40, 2), (51, 3):
+        back_up_on(node, day)
+        assert run_program("qres", "check", "--state", backup).returncode == 0
+        copy = SimpleNamespace(state=node.folder / str(day))
+        done = run_program("qres", "restore", "--state", copy.state, backup)
+        assert done.returncode == 0 and not (copy.state / "qres-previous").exists()
+        words = ("qres", "restore", "--state", copy.state, backup)
+        unnamed = run_program(*words, "--from", "1970-01-01")
+        assert ("name a measurement" in unnamed.stderr) == (first != 3), unnamed
+        assert table(copy, "x") == rows[3:]
+        assert run_program(*words, "x").returncode == 0
+        assert table(copy, "x") == rows[first:], day
+    assert not (backup / "qres-previous").exists()
+
+
+def a_dropped_database_stays_until_it_is_discarded(node):
+    def has_secret():
+        files = (path for path in node.folder.glob("backup/**/*") if path.is_file())
+        return any(b"my secret" in path.read_bytes() for path in files)
+
+    server = Influx(node, *QUIET)
+    write(server, [f'm s="my secret" {T0}'], "db=d")
+    for words, status in ((), 0), (("--discard-previous",), 2):
+        qres(node, "backup")
+        cells(server, "DROP DATABASE d")
+        qres(node, "backup")
+        qres(node, "backup", *words)
+        assert has_secret() == (not words)
+        qres(node, "restore", "--database", "d", status=status)
+        assert cells(server, "SELECT s FROM m") == ["my secret"] * (not words)
+    server.stop()
+
+
+def an_interrupted_update_keeps_deleted_rows(node):
+    put(node, 0, range(1, 4))
+    qres(node, "backup")
+    result(node.state, f"DELETE WHERE time = {T0 + 1}s")
+    qres(node, "backup")
+    result(node.state, "DROP MEASUREMENT m")
+    prepared = node.folder / "prepared"
+    for name in "state", "backup":
+        shutil.copytree(node.folder / name, prepared / name)
+    words = ("--state", "state", "backup")
+    for done in sweep(prepared, "backup", *words, stride=COUNT or 29):
+        for command in ("backup", *words), ("restore", *words, "m"):
+            again = run_program("qres", *command, cwd=done.root)
+            assert again.returncode == 0, (done, again)
+        assert values(done.root / "state", "SELECT sum(v) FROM m") == [[6]], done
 
 
 def a_table_returns_with_its_summaries(node):
@@ -266,14 +333,15 @@ def mistakes_restore_nothing(node):
 
 
 def root_writes_as_the_owner(node):
-    put(node, 0, [1])
-    qres(node, "backup")
+    for second in 1, 2:
+        put(node, 0, [second])
+        qres(node, "backup")
+        result(node.state, "DROP MEASUREMENT m")
     (node.folder / "backup").chmod(0o700)
-    result(node.state, "DROP MEASUREMENT m")
     for path in (node.state, *node.state.rglob("*")):
         os.chown(path, NOBODY, NOBODY)
-    qres(node, "restore", "m")
-    assert column(node, "m", "v") == ["1"]
+    assert "restored 2 row" in qres(node, "restore", "m")
+    assert column(node, "m", "v") == ["1", "2"]
     assert {path.stat().st_uid for path in node.state.rglob("*")} == {NOBODY}
 
 
@@ -303,6 +371,9 @@ if __name__ == "__main__":
             [
                 a_measurement_returns_with_logged_rows,
                 a_range_keeps_newer_values,
+                deleted_rows_stay_for_30_days,
+                a_dropped_database_stays_until_it_is_discarded,
+                an_interrupted_update_keeps_deleted_rows,
                 a_table_returns_with_its_summaries,
                 configured_streams_get_their_series,
                 expired_hours_count_once,

@@ -4,6 +4,7 @@
 Usage: test_size_limit.py BUILD [CASE...]. Prints TAP. Days count from NOON.
 """
 
+import os
 import random
 import shutil
 import sys
@@ -71,6 +72,13 @@ def shrink(node, day, excess, *words):
 def check(node):
     done = run_program("qres", "check", "--state", node.state)
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+def execute(node, text):
+    now = os.environ | {"QRES_CLOCK": clock(NOON)}
+    words = ("--state", node.state, "--influxql", text)
+    done = run_program("qres", "query", *words, env=now)
+    assert done.returncode == 0, done
 
 
 def stored(node, stream, device=None):
@@ -175,13 +183,39 @@ def small_import_is_reported(node):
     assert "wrong clock" in node.said and "tomorrow" not in node.said, node.said
 
 
-def continuous_queries_get_a_warning(node):
-    run(node, 0, points("m,id=a", times(0, 1)))
-    select = "SELECT sum(v) INTO total FROM m GROUP BY time(1d)"
-    for text in ("DATABASE d", f"CONTINUOUS QUERY c ON d BEGIN {select} END"):
-        assert command(node.state, "CREATE " + text).stderr == ""
-    process = start(node, 0, "--keep-size", "1G")
-    node.hear(process, "keep-size deletes the results of continuous queries")
+def summaries_are_deleted_last(node):
+    """A rename keeps them so. Filling a gap makes no summaries of a sensor."""
+    history, days = times(-200, 0), times(-200, 0, 1)
+    run(node, 0, points("m,id=a", history) + points("n,id=a", history))
+    select = "SELECT mean(v) AS v INTO {} FROM m GROUP BY time(1d), * fill(none)"
+    text = f"{select.format('d')}; {select.format('n')}; " + (
+        "SELECT * INTO daily FROM d GROUP BY *; DROP MEASUREMENT d"
+    )
+    execute(node, text)
+    run(node, 0, "", "--tend")
+    original = node.state
+    for order in "arrival", "timestamp":
+        node.state = shutil.copytree(original, node.folder / order)
+        limit = shrink(node, 1, size(node) / 2, "--eviction-order", order)
+        assert stored(node, "daily") == days and size(node) <= limit, node.said
+    assert_newest_days(stored(node, "m"), history, 0.2, 0.5)
+    assert stored(node, "n") == stored(node, "m")
+    shrink(node, 2, size(node) - size(node, "daily") * 0.7)
+    assert not segments(node, "m") and not segments(node, "n")
+    assert_newest_days(stored(node, "daily"), days, 0.2, 0.7)
+
+
+def continuous_queries_write_summaries(node):
+    """Also to a stream that had rows, as after an upgrade."""
+    run(node, 0, points("m,id=a", times(-1, 1)))
+    select = "SELECT sum(v) AS v INTO total FROM m GROUP BY time(1d)"
+    text = "CREATE DATABASE d; SELECT v INTO d..total FROM m; "
+    text += f"CREATE CONTINUOUS QUERY c ON d BEGIN {select} END"
+    execute(node, text)
+    mark = node.state / "archive/total/summary"
+    assert not mark.exists()
+    process = start(node, 1)
+    node.wait_for(mark.exists)
     assert node.end(process) == 0
 
 
@@ -489,7 +523,8 @@ CASES = (
     dense_days_count_by_their_rows,
     import_spares_live_rows,
     small_import_is_reported,
-    continuous_queries_get_a_warning,
+    summaries_are_deleted_last,
+    continuous_queries_write_summaries,
     expired_rollups_are_logged,
     tables_and_series_share_one_order,
     wrong_clocks_count_from_arrival,

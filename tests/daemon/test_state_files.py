@@ -283,7 +283,7 @@ def interrupted_removals_are_no_loss(node):
 
 def garbage_is_noticed_in_every_durable_kind(node):
     unread = ("qres-backup/", "damage/files/", "forward/*/rejected.lp*", GUARD)
-    unread += ("manifest/id",)
+    unread += ("manifest/id", "qres-previous/")
     rows = "20250601-20250601_0-9"
     examples = {
         "wal/*.wal": "wal/0.wal",

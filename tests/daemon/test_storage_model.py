@@ -476,6 +476,32 @@ class World:
         self.saved = copy.deepcopy(self.model)
         self.check_files(self.restore(restored))
 
+    def restore_deleted_rows(self):
+        """Only a restore by name finds them, each with its last values."""
+        words = ("qres", "backup", "--state", self.node.state, self.backup)
+        self.run(*words, "--discard-previous")
+        earlier = []
+        for deletion in self.random.sample(
+            (self.delete_range, self.drop_series, self.drop_measurement), 2
+        ) + [self.drop_namespace]:
+            self.write_points()()
+            self.run(*words)
+            earlier.insert(0, copy.deepcopy(self.model))
+            deletion()()
+            self.run(*words)
+        self.saved = copy.deepcopy(self.model)
+        self.check_files(self.backup)
+        restored = self.restore(self.node.folder / "restored")
+        self.check_files(restored)
+        whole = copy.deepcopy(self.model)
+        for model in earlier:
+            for place, rows in model.streams.items():
+                whole.streams[place] = rows | whole.streams[place]
+        for name in {place[2] for place, rows in whole.streams.items() if rows}:
+            self.run("qres", "restore", "--state", restored, self.backup, name)
+        difference = whole.difference(partial(self.ask_command, restored))
+        assert not difference, difference
+
     def lose_the_disk(self):
         self.kill()
         self.restore(self.node.state)
@@ -590,7 +616,7 @@ class World:
             self.delete_on_a_full_disk,
             self.lose_a_file,
         ]
-        steps = [*steps, *steps, self.lose_the_disk]
+        steps = [*steps, *steps, self.lose_the_disk, self.restore_deleted_rows]
         self.random.shuffle(steps)
         for _ in range(12):
             self.write_points()()

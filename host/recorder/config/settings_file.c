@@ -155,8 +155,9 @@ static bool put_key(struct settings_reader *reader, const char *name,
     const char *section = reader->section;
     const char *stream = NULL;
 
-    /* Files of releases 0.5 to 0.7 can have it; databases are always apart. */
     if (strcmp(name, "separate-databases") == 0) {
+        warn(reader, "retired key", name,
+             "databases are always kept apart, so remove it");
         return true;
     }
     if (section != NULL && !is_topic(section)) {
