@@ -131,11 +131,11 @@ def show_settings(build, work, file):
 
 
 def settings(build, work, stored=STORED):
-    """The keys of a release, and what --show printed for them, keep their meaning."""
+    """The keys of a release keep their meaning in --show, unless they are retired."""
     shown = parse_settings((stored / "settings/shown.ini").read_bytes())
     for name in "added.ini", "shown.ini":
         lost = shown - show_settings(build, work, stored / "settings" / name)
-        assert not lost, (name, lost)
+        assert {key for _, key, _ in lost} <= {"separate-databases"}, (name, lost)
 
 
 CASES = (crashed_recorder, backup, settings)

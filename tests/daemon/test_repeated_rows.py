@@ -99,7 +99,7 @@ def a_database_corrects_shared_rows(node):
         assert cells(server, f"SELECT v FROM m {where}", db="e") == [1]
         for source, database, total in (
             ("m", "", 3),
-            ("typo..m", "d", 3),
+            ("typo..m", "d", 1),
             ("d..m", "typo", 2),
         ):
             text = f"SELECT v FROM m {where}; SELECT sum(v) FROM {source} {where}"

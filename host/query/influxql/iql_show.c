@@ -346,7 +346,7 @@ static void write_policy(struct listing *listing, const struct policy *policy,
     write_row(listing, row);
 }
 
-/* Grafana tests a data source with this, and any name has the shared streams. */
+/* Grafana tests a data source with this, and any name has shared streams. */
 static void show_policies(struct listing *listing,
                           const struct database_catalog *catalog) {
     static const struct policy unlimited = {POLICY_AUTOGEN, 0, 7 * DAY_NS, 1};

@@ -238,7 +238,7 @@ static int derive_catalog(struct database_catalog *catalog) {
     const char *stream;
     int result = QRES_OK;
 
-    /* The copy may be out of date, so its durations must not delete anything. */
+    /* The copy may be outdated, so its durations must not delete anything. */
     (void)clear_durations(catalog);
     (void)archive_list_streams(&streams, catalog->state);
     while (result == QRES_OK && (stream = dir_list_next(&streams)) != NULL) {

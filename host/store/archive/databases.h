@@ -67,8 +67,8 @@ enum database_action {
     POLICY_CREATE,
     POLICY_ALTER,
     POLICY_DROP,
-    DATABASE_WRITE, /* creates what a write names, if it is missing */
-    DATABASES_REPAIR /* stores the catalog as it was read, unless the file is current */
+    DATABASE_WRITE,  /* creates what a write names, if it is missing */
+    DATABASES_REPAIR /* stores the catalog as it was read */
 };
 
 struct database_change {
@@ -110,10 +110,10 @@ int stream_owner_read(const char *state, const char *stream,
 
 /*
  * Appends the stored names of the streams that a query sees, shared ones
- * included. `database` is "" for all streams. `policy` is "" for the default policy, or NULL for all policies.
- * An empty `measurement` selects all; stream_name_measurement() gives that of a
- * stream. One measurement may have several streams. Those whose rows were all
- * deleted are listed too.
+ * included. `database` is "" for all streams. `policy` is "" for the default
+ * policy, or NULL for all policies. An empty `measurement` selects all;
+ * stream_name_measurement() gives that of a stream. One measurement may have
+ * several streams. Those whose rows were all deleted are listed too.
  */
 int database_list_streams(const struct database_catalog *catalog,
                           const char *database, const char *policy,
