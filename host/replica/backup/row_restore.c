@@ -23,6 +23,7 @@
 #include "row_time.h"
 #include "series_run.h"
 #include "series_scan.h"
+#include "stream_catalog.h"
 #include "wall_clock.h"
 
 /* The hours that rollups have of each key. Zeroed is empty. */
@@ -47,11 +48,16 @@ struct stream_restore {
 
 /* ---- selecting ---------------------------------------------------------- */
 
-static bool is_chosen_measurement(const struct row_restore *restore,
-                                  const char *archive) {
-    char *stream = STATE_PATH("%.*s", (int)strcspn(archive, "/"), archive);
-    char name[STREAM_NAME_SIZE];
+bool row_restore_measurement(const char *path, char name[STREAM_NAME_SIZE]) {
+    const char *below = path + strcspn(path, "/") + 1;
+    char stream[STATE_PATH_SIZE];
 
+    if (!backup_path_is(path, "archive/*") &&
+        !backup_path_is(path, "rollups/*") &&
+        !backup_path_is(path, "deletes/*")) {
+        return false;
+    }
+    (void)state_path(stream, "%.*s", (int)strcspn(below, "/"), below);
     if (!stream_name_is_stored(stream)) {
         return false;
     }
@@ -59,8 +65,7 @@ static bool is_chosen_measurement(const struct row_restore *restore,
         *strrchr(stream, '.') = '\0';
     }
     (void)stream_name_measurement(stream, name);
-    return restore->measurement == NULL ||
-           strcmp(name, restore->measurement) == 0;
+    return true;
 }
 
 /* A time zone can put a row into the file of the next or previous day. */
@@ -79,14 +84,12 @@ static bool has_chosen_days(struct ns_range range, const char *name) {
 
 bool row_restore_needs(const void *restore, const char *path) {
     const struct row_restore *chosen = restore;
+    char name[STREAM_NAME_SIZE];
 
-    if (backup_path_is(path, "deletes/*")) {
-        return is_chosen_measurement(chosen, strchr(path, '/') + 1);
-    }
-    if (backup_path_is(path, "archive/*") ||
-        backup_path_is(path, "rollups/*")) {
-        return is_chosen_measurement(chosen, strchr(path, '/') + 1) &&
-               !backup_path_is(path, "*_0.rollup") &&
+    if (row_restore_measurement(path, name)) {
+        return (chosen->measurement == NULL ||
+                strcmp(name, chosen->measurement) == 0) &&
+               !backup_path_is(path, "*/*/*_0.rollup") &&
                (!backup_path_is(path, "*/*/*") ||
                 has_chosen_days(chosen->range, strrchr(path, '/') + 1));
     }
@@ -249,11 +252,7 @@ static int restore_policy(const struct stream_restore *work, const char *name) {
     struct database_catalog now;
 
     if (database_catalog_read(&now, work->all->state, work->fault) == QRES_OK &&
-        !now.is_separate) {
-        (void)fault_set(work->fault, QRES_E_ARG,
-                        "the backup has separate databases; start the recorder "
-                        "with separate-databases = yes");
-    } else if (work->fault->result == QRES_OK && saved != NULL) {
+        saved != NULL) {
         const struct database *found = database_find(&now, database);
         const struct database_change change = {
             .action = found == NULL ? DATABASE_CREATE : POLICY_CREATE,
@@ -275,27 +274,11 @@ static int restore_policy(const struct stream_restore *work, const char *name) {
     return work->fault->result;
 }
 
-/* An archive without a catalog would count as a single namespace. */
-static int store_new_catalog(const char *state, struct fault *fault) {
-    static const struct database_change change = {.action = DATABASES_SEPARATE};
-    struct database_catalog now;
-
-    if (database_catalog_read(&now, state, fault) == QRES_OK &&
-        now.is_separate && !now.is_stored && now.damage.result == QRES_OK) {
-        (void)database_change_apply(state, &change, fault);
-    }
-    database_catalog_free(&now);
-    return fault->result;
-}
-
 static int find_restore_target(struct stream_restore *work) {
     char measurement[STREAM_NAME_SIZE];
 
     if (work->target[0] != '\0') {
         return QRES_OK;
-    }
-    if (work->databases->is_separate) {
-        RETURN_IF_ERROR(store_new_catalog(work->all->state, work->fault));
     }
     if (work->owner.database[0] != '\0') {
         RETURN_IF_ERROR(restore_policy(work, ""));
@@ -393,6 +376,11 @@ static int deliver_missing_rows(struct stream_restore *work,
         return QRES_OK;
     }
     RETURN_IF_ERROR(find_restore_target(work));
+    if (platform_exists(
+            STATE_PATH(SUMMARY_MARK_PATH, all->source, work->stream))) {
+        RETURN_IF_ERROR(state_file_mark(
+            STATE_PATH(SUMMARY_MARK_PATH, all->state, work->target), fault));
+    }
     memcpy(series->delivery.stream, work->target, sizeof work->target);
     filter.fields = &no_fields;
     RETURN_IF_ERROR(series_scan_open(&series->live, all->state, work->target,
@@ -803,17 +791,17 @@ static size_t restore_streams_of(struct row_restore *restore,
 
 int row_restore_run(struct row_restore *restore, struct fault *fault) {
     struct database_catalog databases;
-    const char *database;
+    const char *database = restore->database;
+    bool has_database;
 
     RETURN_IF_ERROR(release_guard_admit_command(restore->state, fault));
     (void)database_catalog_read(&databases, restore->source, fault);
-    database = databases.is_separate ? restore->database : NULL;
-    if (database != NULL && database_find(&databases, database) == NULL) {
-        (void)fault_set(fault, QRES_E_ARG,
-                        "database not found in the backup: %.80s", database);
-    }
+    has_database =
+        database == NULL || database_find(&databases, database) != NULL;
+    restore->has_database |= has_database;
     /* These are the streams that a deletion in that database reaches. */
-    if (restore_streams_of(restore, &databases, database, fault) == 0 &&
+    if (has_database &&
+        restore_streams_of(restore, &databases, database, fault) == 0 &&
         restore->measurement != NULL) {
         (void)restore_streams_of(restore, &databases, "", fault);
     }
