@@ -47,7 +47,7 @@ function(add_faulty_program name program source)
 endfunction()
 
 recorder_test(recorder GROUP heavy)
-recorder_test(table_reading GROUP extended)
+recorder_tests(extended table_reading stream_dialect)
 recorder_tests(main input_formats query_table)
 recorder_tests(heavy sources retention size_limit wrong_clock)
 recorder_tests(extended configuration hours command_line device_input predictive
@@ -125,6 +125,7 @@ sized_recorder_test(storage_model storage-model test_storage_model.py 10 200)
 recorder_test(influxql GROUP heavy)
 recorder_test(influxql_databases GROUP main)
 recorder_test(rollups GROUP extended)
+recorder_test(equal_times GROUP extended)
 recorder_test(delete GROUP peers)
 recorder_tests(extended full_disk repeated_rows restore_rows)
 long_recorder_test(delete durability test_delete.py 1 faults_in_series

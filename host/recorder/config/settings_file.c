@@ -155,6 +155,11 @@ static bool put_key(struct settings_reader *reader, const char *name,
     const char *section = reader->section;
     const char *stream = NULL;
 
+    if (strcmp(name, "separate-databases") == 0) {
+        warn(reader, "retired key", name,
+             "databases are always kept apart, so remove it");
+        return true;
+    }
     if (section != NULL && !is_topic(section)) {
         if (strncmp(section, mark, sizeof mark - 1) != 0) {
             (void)snprintf(reader->reason, REASON_SIZE,

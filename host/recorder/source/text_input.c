@@ -42,12 +42,17 @@ static int on_parsed(void *context, bool is_text, struct qres_cell header,
     if (is_text) {
         return stream_put_row(&source->stream, content, &row);
     }
-    row.has_own_time = source->part != NULL
-                           ? source->lines.has_time
-                           : lines_time(&source->lines, cells, &row.time_s);
+    row.has_own_time = source->lines.has_time;
+    if (source->part == NULL) {
+        RETURN_IF_ERROR(
+            lines_time(&source->lines, &cells, &row.has_own_time, &row.time_s));
+        row.cells = cells;
+    }
     if (!row.has_own_time || source->lines.order.lacks_time) {
         source_time_note_arrival(source);
-        unused_time_note_cells(source, header, cells);
+    }
+    if (source->time.dialect.has_changed) {
+        source_dialect_save(source);
     }
     return source->part != NULL
                ? parts_put(source->part, header, cells)
@@ -55,8 +60,8 @@ static int on_parsed(void *context, bool is_text, struct qres_cell header,
 }
 
 int source_put_row(struct source *source, struct series_row row,
-                   bool is_explicit, struct fault *fault) {
-    source_time_check_row(source, &row, is_explicit);
+                   struct fault *fault) {
+    source_time_check_row(source, &row);
     if (source->skip[STREAM_ROWS] != 0) {
         source->skip[STREAM_ROWS]--;
         return QRES_OK;
@@ -75,7 +80,7 @@ static int on_series(void *context, struct qres_cell measurement,
     return measurement.size != 0 && !parser->tags_measurement
                ? measurement_input_put(&source->measurements, measurement, row,
                                        parser->memo, fault)
-               : source_put_row(source, *row, measurement.size != 0, fault);
+               : source_put_row(source, *row, fault);
 }
 
 static void on_malformed(void *context, const char *reason) {
