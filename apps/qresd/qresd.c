@@ -16,6 +16,7 @@
 
 #include "base_os.h"
 #include "listening.h"
+#include "log_output.h"
 #include "own_program.h"
 #include "qresd_options.h"
 #include "recorder_daemon.h"
@@ -320,6 +321,7 @@ static int run_recorder(struct recorder *recorder) {
     if (recorder->is_again && (code == 0 || !is_stop_deferred())) {
         mask_signal(SIG_BLOCK, SIGHUP);
         listening_hand_on();
+        log_output_drain();
         own_program_restart(recorder->words);
         news("cannot restart to reload the configuration: %s; recording has "
              "stopped, so start qresd again",
@@ -388,6 +390,7 @@ int main(int argc, char **argv) {
     int code = QRESD_EXIT_USAGE;
 
     child_bind_to_parent();
+    (void)atexit(log_output_drain);
     if (checkpoint_run_child(argc, argv)) {
         return 0;
     }

@@ -13,9 +13,12 @@
 #include <unistd.h>
 
 #include "base_platform.h"
+#include "log_output.h"
 #include "stream_case.h"
 #include "visible.h"
 #include "wall_clock.h"
+
+#define NO_MEMORY_LINE "qresd: out of memory\n"
 
 bool news_is_due(int64_t *logged_s, int64_t interval_s) {
     int64_t now_s = wall_clock_s();
@@ -33,6 +36,9 @@ void news_copy_to(char *out) {
 
 void news(const char *format, ...) {
     char now[40];
+    char *line = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&line, &size);
     va_list arguments;
 
     if (news_copy != NULL) {
@@ -40,17 +46,23 @@ void news(const char *format, ...) {
         (void)vsnprintf(news_copy, HOOK_TEXT_SIZE, format, arguments);
         va_end(arguments);
     }
-    va_start(arguments, format);
-    flockfile(stderr);
-    (void)fputs("qresd: ", stderr);
+    if (out == NULL) {
+        log_output_put(NO_MEMORY_LINE, strlen(NO_MEMORY_LINE));
+        return;
+    }
+    (void)fputs("qresd: ", out);
     if (wall_clock_speed() != 1) { /* nobody else knows when that was */
         wall_clock_text(now);
-        (void)fprintf(stderr, "%s ", now);
+        (void)fprintf(out, "%s ", now);
     }
-    visible_vprint(stderr, format, arguments);
-    (void)fputc('\n', stderr);
-    funlockfile(stderr);
+    va_start(arguments, format);
+    visible_vprint(out, format, arguments);
     va_end(arguments);
+    if (fputc('\n', out) != EOF && fflush(out) == 0) {
+        log_output_put(line, size);
+    }
+    (void)fclose(out);
+    free(line);
 }
 
 void hook_add_listener(struct hook *hook, hook_event_callback *on_event,

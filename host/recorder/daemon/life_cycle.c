@@ -11,6 +11,7 @@
 
 #include "base_os.h"
 #include "change_notes.h"
+#include "log_output.h"
 #include "release_guard.h"
 #include "remote_settings.h"
 #include "row_delivery.h"
@@ -321,6 +322,7 @@ static void is_second(uv_timer_t *timer) {
     bool was_busy = false; /* a slow attempt is not a failed one */
 
     heap_release();
+    log_output_tick();
     process_load_tick(&recorder->status.load);
     join_again(recorder);
     if (recorder->status.set != NULL) { /* the tokens are known */
