@@ -175,15 +175,6 @@ static void apply_listed_rules(struct dashboard_settings *dashboard,
 
 /* ---- life cycle --------------------------------------------------------- */
 
-static size_t count_rules(const struct dashboard_file *file) {
-    size_t count = 0;
-
-    for (size_t i = 0; i < file->records.count; i++) {
-        count += file->records.items[i].kind == DASHBOARD_RULE;
-    }
-    return count;
-}
-
 /*
  * Changed options give a recorder another identity, so the rules may pass to
  * one that did not save them. Its lock must not keep configured rules out.
@@ -200,7 +191,7 @@ static void claim_rules(struct dashboard_settings *dashboard) {
         settings->http != NULL &&
         (settings->count != 0 || settings_accept_measurements(settings));
 
-    if (count_rules(&dashboard->file) == 0) {
+    if (dashboard->file.counts[DASHBOARD_RULE] == 0) {
         dashboard->runs_rules = dashboard->is_owner = true;
         return;
     }
@@ -223,7 +214,7 @@ void dashboard_settings_open(struct dashboard_settings *dashboard) {
         dashboard_file_free(&dashboard->file);
     }
     claim_rules(dashboard);
-    count = count_rules(&dashboard->file);
+    count = dashboard->file.counts[DASHBOARD_RULE];
     if (count != 0 && dashboard->runs_rules) {
         apply_listed_rules(dashboard, false);
         news("rules from the dashboard: %zu", count);
@@ -266,7 +257,7 @@ void dashboard_settings_report(struct dashboard_settings *dashboard) {
                     "The dashboard's settings are in effect",
                     "the problem with the dashboard's settings is over; its "
                     "rules now number %zu",
-                    count_rules(file));
+                    file->counts[DASHBOARD_RULE]);
 }
 
 int dashboard_settings_change(struct dashboard_settings *dashboard,
@@ -280,6 +271,11 @@ int dashboard_settings_change(struct dashboard_settings *dashboard,
     struct dashboard_edit edit = {removed, {added}};
     struct dashboard_file changed = {0};
 
+    if (!is_rule && added != NULL &&
+        dashboard_file_append(&dashboard->file, dashboard->state, added,
+                              fault) != QRES_E_FOUND) {
+        return fault->result;
+    }
     if (is_rule && !rule_set_can_lock(dashboard->rules, dashboard->state)) {
         return fault_set(fault, QRES_E_STATE, OTHER_RECORDER);
     }

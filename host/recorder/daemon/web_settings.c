@@ -134,6 +134,7 @@ static void save_change(const struct web_call *call,
                         const struct dashboard_record *previous,
                         const struct dashboard_record *next) {
     const struct dashboard_record *either = next != NULL ? next : previous;
+    const bool is_rule = either != NULL && either->kind == DASHBOARD_RULE;
     const struct source_set *set = call->web->config.status->set;
     struct fault fault = {0};
     char texts[2][LOG_LINE_SIZE / 3];
@@ -145,8 +146,7 @@ static void save_change(const struct web_call *call,
     }
     (void)snprintf(line, sizeof line,
                    "%.64s (HTTP) changed a %s of the dashboard from %s to %s",
-                   http_peer(call->exchange).host,
-                   either->kind == DASHBOARD_RULE ? "rule" : "name",
+                   http_peer(call->exchange).host, is_rule ? "rule" : "name",
                    describe_record(previous, texts[0]),
                    describe_record(next, texts[1]));
     switch (dashboard_settings_change(call->web->config.dashboard, previous,
@@ -154,7 +154,7 @@ static void save_change(const struct web_call *call,
     case QRES_OK:
         web_log_line(call->web, line);
         /* A new rule starts from the stored values. */
-        for (size_t i = 0; i < set->count; i++) {
+        for (size_t i = 0; is_rule && i < set->count; i++) {
             stream_flush(&set->sources[i].stream);
         }
         http_answer(call->exchange, 204, NULL, NULL, 0);

@@ -5,15 +5,20 @@
  */
 #include "dashboard_file.h"
 
+#include <inttypes.h>
 #include <unistd.h>
 
 #include "fault.h"
+#include "qres/hash.h"
 #include "state_file.h"
 #include "utf8.h"
 
-#define DASHBOARD_PATH  "%s/dashboard/settings"
-#define DASHBOARD_MAGIC "qres dashboard 1\n"
-#define ID_SIZE         (2 * DASHBOARD_TEXT_MAX + 8)
+#define DASHBOARD_PATH    "%s/dashboard/settings"
+#define DASHBOARD_MAGIC   "qres dashboard 1\n"
+#define ID_SIZE           (2 * DASHBOARD_TEXT_MAX + 8)
+#define SUM_LINE_SIZE     9
+#define APPENDED_SIZE_MAX 4096 /* of a device and the next checksum line */
+#define REPLACED_SIZE_MAX 8192 /* a larger file grows by appending */
 
 static const struct record_layout {
     const char *name;
@@ -111,29 +116,95 @@ static bool parse_record(char *line, struct dashboard_record *record) {
            dashboard_record_validate(record, &(struct fault){0}) == QRES_OK;
 }
 
-int dashboard_file_parse(struct dashboard_file *file) {
-    for (size_t at = 0; at < file->text.size;) {
-        struct dashboard_record record = {0};
-        char id[ID_SIZE];
+static int take_record(struct dashboard_file *file, char *line,
+                       bool is_appended) {
+    struct dashboard_record record = {0};
+    char id[ID_SIZE];
+    uint32_t number;
 
-        if (!parse_record(state_file_line(&file->text, &at), &record) ||
-            dashboard_file_find(file, &record) != NULL) {
-            return QRES_E_DATA;
-        }
-        RETURN_IF_ERROR(ARRAY_PUSH(&file->records, record));
-        if (name_table_add(&file->ids, identify_record(&record, id)) ==
-            NAME_NONE) {
-            return QRES_E_MEMORY;
+    if (!parse_record(line, &record)) {
+        return QRES_E_DATA;
+    }
+    RETURN_IF_ERROR(ARRAY_RESERVE(&file->records, 1));
+    number = name_table_add(&file->ids, identify_record(&record, id));
+    if (number == NAME_NONE) {
+        return QRES_E_MEMORY;
+    }
+    if (number == file->records.count) {
+        file->records.count++;
+        file->counts[record.kind]++;
+    } else if (is_appended) {
+        file->outdated_count++;
+    } else {
+        return QRES_E_DATA;
+    }
+    file->records.items[number] = record;
+    return QRES_OK;
+}
+
+static bool is_sum_line(const char *line) {
+    return strspn(line, "0123456789abcdef") == SUM_LINE_SIZE - 1 &&
+           (line[SUM_LINE_SIZE - 1] == '\n' || line[SUM_LINE_SIZE - 1] == '\0');
+}
+
+int dashboard_file_parse(struct dashboard_file *file) {
+    bool is_appended = false;
+
+    for (size_t at = 0; at < file->text.size;) {
+        char *line = state_file_line(&file->text, &at);
+
+        if (is_sum_line(line)) {
+            is_appended = true;
+        } else {
+            RETURN_IF_ERROR(take_record(file, line, is_appended));
         }
     }
     return QRES_OK;
 }
 
+/* The size without an append that a crash interrupted, which lacks its sum. */
+static size_t measure_finished(const struct qres_buffer *text) {
+    for (size_t end = text->size;
+         end > REPLACED_SIZE_MAX && text->size - end < APPENDED_SIZE_MAX;
+         end--) {
+        const char *line = (const char *)text->data + end - SUM_LINE_SIZE;
+
+        if (line[-1] == '\n' && line[SUM_LINE_SIZE - 1] == '\n' &&
+            is_sum_line(line)) {
+            return end;
+        }
+    }
+    return text->size;
+}
+
+/* Leaves the lines between the first one and the last checksum. */
+static int unseal_dashboard_file(struct dashboard_file *file) {
+    const size_t start = strlen(DASHBOARD_MAGIC);
+    struct qres_buffer *text = &file->text;
+    struct qres_cell body = {text->data, measure_finished(text)};
+
+    file->size = body.size;
+    file->sum = qres_crc32c(0, body.text, body.size);
+    if (!checked_file_unseal(&body) || body.size < start ||
+        memcmp(body.text, DASHBOARD_MAGIC, start) != 0) {
+        return QRES_E_DATA;
+    }
+    text->size = body.size - start;
+    memmove(text->data, text->data + start, text->size);
+    text->data[text->size] = '\0';
+    return QRES_OK;
+}
+
 int dashboard_file_read(struct dashboard_file *file, const char *state,
                         struct fault *fault) {
-    int result = checked_file_read(STATE_PATH(DASHBOARD_PATH, state),
-                                   DASHBOARD_MAGIC, &file->text, fault);
+    const char *path = STATE_PATH(DASHBOARD_PATH, state);
+    int result;
 
+    (void)platform_stat(path, &file->status);
+    result = state_file_read(path, &file->text, fault);
+    if (file->text.data != NULL) {
+        result = unseal_dashboard_file(file);
+    }
     result = result == QRES_OK ? dashboard_file_parse(file) : result;
     return result == QRES_E_DATA
                ? fault_set(fault, result,
@@ -197,14 +268,17 @@ static int print_edited(struct record_printer *printer,
     return QRES_OK;
 }
 
+static int lock_dashboard_file(const char *state, struct fault *fault) {
+    return state_file_lock(STATE_PATH("%s/dashboard/lock", state),
+                           "another change is being saved; try again", fault);
+}
+
 int dashboard_file_change(struct dashboard_file *file, const char *state,
                           const struct dashboard_edit *edit,
                           struct fault *fault) {
     struct record_printer printer = {0};
     struct dashboard_file stored = {0};
-    int lock =
-        state_file_lock(STATE_PATH("%s/dashboard/lock", state),
-                        "another change is being saved; try again", fault);
+    int lock = lock_dashboard_file(state, fault);
 
     if (lock < 0) {
         return lock;
@@ -222,8 +296,73 @@ int dashboard_file_change(struct dashboard_file *file, const char *state,
     return fault->result;
 }
 
+/* Whether the stored file is still the one that was read, and is finished. */
+static bool is_file_current(const struct dashboard_file *file,
+                            const char *path) {
+    struct platform_status now;
+
+    return platform_stat(path, &now) == 0 && now.size == file->size &&
+           now.inode == file->status.inode &&
+           now.changed.seconds == file->status.changed.seconds &&
+           now.changed.nanoseconds == file->status.changed.nanoseconds;
+}
+
+/* `text` is the line of a record. It gains the checksum line. */
+static int append_line(struct dashboard_file *file, const char *path,
+                       struct qres_buffer *text, struct fault *fault) {
+    const char *line =
+        STATE_PATH("%.*s", (int)text->size - 1, (const char *)text->data);
+
+    RETURN_IF_ERROR(string_array_add(&file->appended, line));
+    RETURN_IF_ERROR(
+        state_file_print(text, "%08" PRIx32 "\n",
+                         qres_crc32c(file->sum, text->data, text->size)));
+    RETURN_IF_ERROR(
+        state_file_write(path, file->size, qres_buffer_view(text), fault));
+    RETURN_IF_ERROR(take_record(
+        file, file->appended.items[file->appended.count - 1], true));
+    file->size += text->size;
+    file->sum = qres_crc32c(file->sum, text->data, text->size);
+    (void)platform_stat(path, &file->status);
+    return QRES_OK;
+}
+
+int dashboard_file_append(struct dashboard_file *file, const char *state,
+                          const struct dashboard_record *device,
+                          struct fault *fault) {
+    const char *path = STATE_PATH(DASHBOARD_PATH, state);
+    struct record_printer printer = {0};
+    int result = QRES_E_FOUND;
+    int lock;
+
+    QRES_ASSERT(device->kind == DASHBOARD_DEVICE);
+    if (file->size <= REPLACED_SIZE_MAX ||
+        file->outdated_count > file->records.count) {
+        return QRES_E_FOUND;
+    }
+    RETURN_IF_ERROR(dashboard_record_validate(device, fault));
+    lock = lock_dashboard_file(state, fault);
+    if (lock < 0) {
+        return lock;
+    }
+    if (is_file_current(file, path)) {
+        printer.counts[DASHBOARD_DEVICE] =
+            file->counts[DASHBOARD_DEVICE] -
+            (dashboard_file_find(file, device) != NULL);
+        result = print_record(&printer, device, fault);
+    }
+    if (result == QRES_OK) {
+        result = append_line(file, path, &printer.text, fault);
+    }
+    (void)close(lock);
+    qres_buffer_free(&printer.text);
+    return result == QRES_E_FOUND ? result : fault_code(fault, result);
+}
+
 void dashboard_file_free(struct dashboard_file *file) {
+    string_array_free(&file->appended);
     ARRAY_FREE(&file->records);
     name_table_free(&file->ids);
     qres_buffer_free(&file->text);
+    *file = (struct dashboard_file){0};
 }

@@ -7,6 +7,7 @@
 #define QRES_HOST_DASHBOARD_FILE_H
 
 #include "base_collections.h"
+#include "base_platform.h"
 
 struct fault;
 
@@ -37,8 +38,14 @@ struct dashboard_record {
 /* Zeroed is empty. Free it after any call that fills it. */
 struct dashboard_file {
     ARRAY(struct dashboard_record) records;
-    struct name_table ids;   /* numbered like the records */
-    struct qres_buffer text; /* that they point into */
+    struct name_table ids;        /* numbered like the records */
+    struct qres_buffer text;      /* that they point into */
+    struct string_array appended; /* the same for later lines */
+    size_t counts[DASHBOARD_KIND_COUNT];
+    size_t outdated_count;         /* of lines that a later one replaces */
+    struct platform_status status; /* of the stored file */
+    uint64_t size;                 /* of its valid part */
+    uint32_t sum;                  /* CRC-32C of that part */
 };
 
 /* Returns 0 or QRES_E_ARG. */
@@ -66,6 +73,14 @@ struct dashboard_edit {
  */
 int dashboard_file_change(struct dashboard_file *file, const char *state,
                           const struct dashboard_edit *edit,
+                          struct fault *fault);
+/*
+ * Durably adds or replaces a device in constant time, and updates `file`, which
+ * was read before. Returns QRES_E_FOUND, without a reason, if that takes
+ * dashboard_file_change(), or else the errors of that function.
+ */
+int dashboard_file_append(struct dashboard_file *file, const char *state,
+                          const struct dashboard_record *device,
                           struct fault *fault);
 void dashboard_file_free(struct dashboard_file *file);
 
