@@ -334,6 +334,7 @@ struct shared_log_selection {
     struct shared_log_bookmark next; /* out */
     /* Gets the checkpointed records that are still in the ring; or NULL. */
     int (*on_released)(void *context, const char *name, uint64_t position);
+    const char *skipped_file; /* all logs but this one; or NULL */
 };
 
 /*

@@ -365,8 +365,12 @@ static int read_log(void *context, const char *file, struct fault *fault) {
     struct snapshot snapshot = {.selection = reading->selection,
                                 .context = reading->context};
     const char *path = SHARED_LOG_PATH(reading->state, file);
+    const char *skipped = reading->selection->skipped_file;
     int result;
 
+    if (skipped != NULL && strcmp(file, skipped) == 0) {
+        return QRES_OK;
+    }
     snapshot.file.fd = reading->selection->fd != NULL
                            ? platform_duplicate(*reading->selection->fd)
                            : platform_open(path, PLATFORM_READ);

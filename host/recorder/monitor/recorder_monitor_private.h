@@ -161,9 +161,6 @@ void monitor_report_anomaly(const struct row_check *check,
 
 /* The number of a device, which is added if new; NAME_NONE without memory. */
 uint32_t device_silence_add(struct device_silence *silence, const char *label);
-/* A row of that device with the timestamp `time_s` has arrived. */
-void device_silence_note(struct device_silence *silence, uint32_t number,
-                         int64_t time_s, int64_t now_s);
 /* Once a second: updates the watch of each device. */
 void device_silence_check(struct device_silence *silence, int64_t now_s);
 /*

@@ -232,6 +232,9 @@ struct device_silence {
 
 /* The label of a device, "{KEY}". */
 void device_silence_name(struct qres_cell key, char out[SERIES_LABEL_SIZE]);
+/* A row of a device with the timestamp `time_s` has arrived. */
+void device_silence_note(struct device_silence *silence, uint32_t number,
+                         int64_t time_s, int64_t now_s);
 /* Whether the stream is one device: a table, or series without tags. */
 bool device_silence_is_single(const struct device_silence *silence);
 /* In these four, NAME_NONE is the whole stream. */

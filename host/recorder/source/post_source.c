@@ -27,18 +27,23 @@ struct request {
 static int collect_row(void *context, const struct series_row *row,
                        struct fault *fault) {
     struct request *request = context;
+    struct stream *stream = &request->source->stream;
     struct series_row one = {.key = row->key, .field_count = 1};
     struct series_budget exhausted = {0};
+    struct fault excess = {0};
     struct fault ignored = {0};
     const uint32_t *numbers;
 
-    for (size_t i = 0; i < row->field_count; i++) {
+    for (size_t i = 0; i < row->field_count && excess.result == QRES_OK; i++) {
         one.fields = &row->fields[i];
-        if (series_index_add(&request->source->stream.series, &exhausted, &one,
-                             &numbers, &ignored) != QRES_OK) {
-            RETURN_IF_ERROR(series_index_add(&request->added, &request->budget,
-                                             &one, &numbers, fault));
+        if (series_index_add(&stream->series, &exhausted, &one, &numbers,
+                             &ignored) != QRES_OK) {
+            (void)series_index_add(&request->added, &request->budget, &one,
+                                   &numbers, &excess);
         }
+    }
+    if (excess.result != QRES_OK && !stream_admit_recent(stream, row)) {
+        return fault_set(fault, excess.result, "%s", excess.reason);
     }
     return row_batch_put(&request->batch, row, fault);
 }

@@ -263,6 +263,7 @@ struct source_set {
 
     struct source *sources; /* [count]; they never move */
     size_t count;
+    size_t slot_count;     /* allocated sources */
     size_t restored_count; /* see source_set_restore() */
     size_t
         dormant_count; /* of those, and dropped ones; exempt from max-streams */

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "directories.h"
 #include "rule_set.h"
 #include "unprotected.h"
 #include "wall_clock.h"
@@ -17,8 +18,18 @@
 
 static const struct source_type measurement_source = {.key = "influx"};
 
-static size_t count_source_slots(const struct settings *settings) {
-    return settings->count + 2 * (size_t)settings->max_streams;
+/* For new streams, dropped ones, and the stored ones, which have no limit. */
+static size_t count_source_slots(const struct source_set *set) {
+    size_t count =
+        set->settings->count + 2 * (size_t)set->settings->max_streams;
+    struct dir_list streams;
+
+    (void)archive_list_streams(&streams, set->config.state);
+    while (dir_list_next(&streams) != NULL) {
+        count++;
+    }
+    dir_list_close(&streams);
+    return count;
 }
 
 static int init_source_in_set(struct source_set *set, struct source *source,
@@ -99,8 +110,9 @@ int source_set_init(struct source_set *set) {
     set->locator.state = set->config.state;
     set->budget.max = settings->max_series;
     set->swept_s = wall_clock_s();
+    set->slot_count = count_source_slots(set);
     /* Pages of sources that are never used take no memory. */
-    set->sources = calloc(count_source_slots(settings), sizeof *set->sources);
+    set->sources = calloc(set->slot_count, sizeof *set->sources);
     if (set->sources == NULL) {
         return QRES_E_MEMORY;
     }
@@ -145,17 +157,6 @@ static int refuse_foreign(const char *name, struct fault *fault) {
                      "the stream %.100s belongs to another source; rename the "
                      "measurement",
                      name);
-}
-
-static int check_stream_limit(const struct source_set *set,
-                              struct fault *fault) {
-    if (source_set_measurement_count(set) >= set->settings->max_streams) {
-        return fault_set(fault, QRES_E_LIMIT,
-                         "reached the limit of %u streams; use tags instead "
-                         "of many measurements, or raise max-streams",
-                         set->settings->max_streams);
-    }
-    return QRES_OK;
 }
 
 /* The group commit, waiting requests and memos still refer to the stream. */
@@ -248,7 +249,7 @@ static struct source *add_measurement(struct source_set *set, const char *name,
     }
     setting.name = strdup(name);
     result = setting.name == NULL ? QRES_E_MEMORY
-             : set->count < count_source_slots(set->settings)
+             : set->count < set->slot_count
                  ? add_source(set, &setting)
                  : reuse_dropped_source(set, &setting, fault);
     source = source_set_find(set, name);
@@ -312,6 +313,17 @@ static void note_refusal(struct source_set *set, const char *name) {
                       "of many measurements, or raise max-streams");
 }
 
+/* The limit is for new streams. Stored ones get in whoever writes first. */
+static bool admits_stream(const struct source_set *set,
+                          const struct source *source, const char *name) {
+    if (source != NULL && !source->is_dormant) {
+        return true;
+    }
+    return source_set_measurement_count(set) < set->settings->max_streams ||
+           ((source == NULL || !source->is_dropped) &&
+            series_store_exists(set->config.state, name));
+}
+
 /* `source` has that name, or is NULL if there is none yet. */
 static struct stream *activate_stream(struct source_set *set,
                                       const struct source *origin,
@@ -323,8 +335,11 @@ static struct stream *activate_stream(struct source_set *set,
                         "the recorder is stopping; retry later");
         return NULL;
     }
-    if ((source == NULL || source->is_dormant) &&
-        check_stream_limit(set, fault) != QRES_OK) {
+    if (!admits_stream(set, source, name)) {
+        (void)fault_set(fault, QRES_E_LIMIT,
+                        "reached the limit of %u streams; use tags instead of "
+                        "many measurements, or raise max-streams",
+                        set->settings->max_streams);
         note_refusal(set, name);
         return NULL;
     }
@@ -381,7 +396,7 @@ static int choose_stream(struct source_set *set,
     bool may_reserve =
         holder == NULL && !set->is_closed &&
         !has_qualified_setting(set->settings, owner, measurement) &&
-        check_stream_limit(set, &(struct fault){0}) == QRES_OK;
+        source_set_measurement_count(set) < set->settings->max_streams;
 
     RETURN_IF_ERROR(stream_owner_route(&set->locator, owner, measurement,
                                        may_reserve, name, fault));
@@ -469,6 +484,7 @@ void source_set_sweep(struct stream *stream) {
         monitor_renumber(&stream->monitor, moved);
     }
     free(moved);
+    recent_series_free(&stream->recent); /* the swept series are in segments */
 }
 
 void source_set_tick(struct source_set *set) {

@@ -751,6 +751,7 @@ void group_commit_close(struct group_commit *group) {
         checkpoint_deleted_log(group->state, log);
     }
     claim_pool_close(&group->batch.claims);
+    name_table_free(&group->batch.claimed);
     shared_log_close(log, log->begin.number == log->end.number);
     if (group->streams != NULL) {
         checkpoint_unlocked_logs(group->state, NULL);

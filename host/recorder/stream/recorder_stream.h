@@ -16,6 +16,7 @@
 #include "file_wal.h"
 #include "log_checkpoint.h"
 #include "qres-files.h"
+#include "recent_series.h"
 #include "size_limit.h"
 #include "row_time.h"
 #include "series_store.h"
@@ -188,7 +189,8 @@ struct stream {
     struct stream_writer writer;
     struct stream_turn turn;
     struct stream_monitor monitor;
-    struct series_index series; /* that it received in this run */
+    struct series_index series;  /* that it received in this run */
+    struct recent_series recent; /* that max-series must not refuse */
     struct row_numbering numbering;
 
     struct row_buffer *pending;      /* oldest first */
@@ -236,8 +238,9 @@ int stream_put_row(struct stream *stream, enum stream_content content,
 
 /*
  * Buffers a row with tags and typed fields, and passes it to the monitor. It
- * counts as one of STREAM_ROWS. Returns 0, QRES_E_LIMIT if it would exceed
- * max-series and is not from a followed file or a journal, or QRES_E_MEMORY.
+ * counts as one of STREAM_ROWS. Returns 0, QRES_E_MEMORY, or QRES_E_LIMIT if it
+ * would exceed max-series, is not from a followed file or a journal, and fails
+ * stream_admit_recent().
  */
 int stream_put_series(struct stream *stream, const struct series_row *row,
                       struct fault *fault);
@@ -257,6 +260,8 @@ int stream_put_restored(struct stream *stream, const struct row_batch *batch);
 /* Stores a row that is no sign of life, and that no rule or check sees. */
 int stream_put_imported(struct stream *stream, const struct series_row *row,
                         struct row_memo *memo);
+/* Whether a row continues recent ones, so that max-series does not apply. */
+bool stream_admit_recent(struct stream *stream, const struct series_row *row);
 /* Keeps any bytes in STREAM.text, each line after `label` unless it is NULL. */
 int stream_put_text(struct stream *stream, const char *label,
                     struct qres_cell text);
@@ -369,6 +374,7 @@ struct commit_batch {
     struct stream *streams; /* linked by turn.next_in_batch */
     struct shared_log_writer log;
     struct claim_pool claims;
+    struct name_table claimed; /* the streams that may have rows in `log` */
     uint64_t number;
     uint64_t loss_number; /* of the last batch that found its log lost */
     uint64_t now_ms;

@@ -202,6 +202,22 @@ static void print_first_series(const struct stream *stream,
     (void)putchar('\n');
 }
 
+/* A known device is not silent because max-series has no place for it. */
+static void observe_unchecked(struct stream *stream,
+                              const struct series_row *row, int64_t now_s) {
+    struct device_silence *silence = &stream->monitor.silence;
+    char label[SERIES_LABEL_SIZE];
+    uint32_t number;
+
+    device_silence_name(row->key, label);
+    number = name_table_find(&silence->labels, qres_cell_of(label));
+    if (number != NAME_NONE) {
+        device_silence_note(silence, number, series_seconds(row->time_ns),
+                            now_s);
+    }
+}
+
+/* `numbers` is NULL for a row beyond max-series. */
 static void observe_series(struct stream *stream, const struct series_row *row,
                            const uint32_t *numbers, int64_t now_s) {
     struct row_check check =
@@ -214,7 +230,11 @@ static void observe_series(struct stream *stream, const struct series_row *row,
     check.row = row;
     check.is_predictive = stream->config.is_predictive;
     check.approximate_fields = stream->approximate_fields;
-    monitor_put_series(&check, numbers);
+    if (numbers != NULL) {
+        monitor_put_series(&check, numbers);
+    } else {
+        observe_unchecked(stream, row, now_s);
+    }
     if (stream->config.swarm != NULL && *stream->config.swarm != NULL) {
         membership_series(*stream->config.swarm, row);
     }
@@ -259,6 +279,20 @@ static void report_series_limit(struct stream *stream, bool is_stored,
     }
 }
 
+/*
+ * The index or `recent` has the series of this run, so the logs are needed only
+ * until those of a crash have been stored.
+ */
+bool stream_admit_recent(struct stream *stream, const struct series_row *row) {
+    const struct stream_config *config = &stream->config;
+
+    if (!stream->recent.is_loaded) {
+        recent_series_load(&stream->recent, config->state, config->name,
+                           wall_clock_s(), config->group->is_recovering);
+    }
+    return recent_series_admit(&stream->recent, &stream->series, row);
+}
+
 /* Sets `numbers` to the series of the fields, or to NULL beyond the limit. */
 static int index_row(struct stream *stream, const struct series_row *row,
                      struct row_memo *memo, bool may_exceed,
@@ -284,10 +318,12 @@ static int index_row(struct stream *stream, const struct series_row *row,
         return QRES_OK;
     }
     *numbers = NULL;
-    if (fault->result == QRES_E_LIMIT) {
-        report_series_limit(stream, may_exceed, fault);
+    if (fault->result != QRES_E_LIMIT) {
+        return fault->result;
     }
-    if (may_exceed && fault->result == QRES_E_LIMIT) {
+    may_exceed = may_exceed || stream_admit_recent(stream, row);
+    report_series_limit(stream, may_exceed, fault);
+    if (may_exceed) {
         *fault = (struct fault){0};
     }
     return fault->result;
@@ -331,9 +367,7 @@ int stream_put_memoized(struct stream *stream, const struct series_row *row,
                            row);
     }
     apply_rules(stream, row, now_s, false);
-    if (numbers != NULL) {
-        observe_series(stream, row, numbers, now_s);
-    }
+    observe_series(stream, row, numbers, now_s);
     return QRES_OK;
 }
 
@@ -345,9 +379,10 @@ static int index_buffered(void *context, const struct series_row *row,
     apply_rules(context, row, now_s, false);
     RETURN_IF_ERROR(
         index_row(context, row, &(struct row_memo){0}, true, &numbers, fault));
-    if (numbers != NULL) {
-        observe_series(context, row, numbers, now_s);
+    if (numbers == NULL) {
+        recent_series_add(&((struct stream *)context)->recent, row);
     }
+    observe_series(context, row, numbers, now_s);
     return QRES_OK;
 }
 
@@ -371,6 +406,7 @@ int stream_put_restored(struct stream *stream, const struct row_batch *batch) {
 int stream_put_imported(struct stream *stream, const struct series_row *row,
                         struct row_memo *memo) {
     memo->first_series = NAME_NONE; /* its series do not become active */
+    recent_series_add(&stream->recent, row);
     RETURN_IF_ERROR(row_buffer_add_series(stream, row, memo));
     stream->stats.read[STREAM_ROWS]++;
     display_names_note(&stream->config.hook->names, stream->config.name, row);

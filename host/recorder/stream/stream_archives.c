@@ -211,6 +211,7 @@ void stream_close(struct stream *stream, bool has_time) {
     writer->queue = writer->staged = stream->pending = stream->spare = NULL;
     monitor_free(&stream->monitor);
     series_index_free(&stream->series);
+    recent_series_free(&stream->recent);
     row_numbering_reset(&stream->numbering);
     numbered_scope_reset(&writer->scope);
 }

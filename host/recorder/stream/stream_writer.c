@@ -182,6 +182,23 @@ static int stage(struct stream *stream, struct archive *archive,
 
 /* ---- one buffer --------------------------------------------------------- */
 
+/* Searching the own log for each new stream would take quadratic time. */
+static int open_claim(struct stream *stream, struct fault *fault) {
+    const struct stream_config *config = &stream->config;
+    struct commit_batch *batch = &config->group->batch;
+    uint32_t old_count = batch->claimed.count;
+    uint32_t number =
+        name_table_add(&batch->claimed, qres_cell_of(config->name));
+
+    if (number == NAME_NONE) {
+        return fault_memory(fault);
+    }
+    return series_claim_open_skipping(
+        &stream->writer.claim, config->state, config->name,
+        number == old_count && batch->log.path != NULL ? batch->log.file : NULL,
+        fault);
+}
+
 /* The record of the stream's owner must be true before its first row. */
 static int claim_series(struct stream *stream, struct fault *fault) {
     const struct stream_config *config = &stream->config;
@@ -193,8 +210,7 @@ static int claim_series(struct stream *stream, struct fault *fault) {
     if (config->has_owner) {
         RETURN_IF_ERROR(stream_owner_sync(config->state, config->name, fault));
     }
-    RETURN_IF_ERROR(
-        series_claim_open(claim, config->state, config->name, fault));
+    RETURN_IF_ERROR(open_claim(stream, fault));
     if (!config->has_owner &&
         stream_owner_release(config->state, config->name, fault) != QRES_OK) {
         series_claim_close(claim);

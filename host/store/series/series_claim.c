@@ -106,18 +106,33 @@ void claim_pool_close(struct claim_pool *pool) {
 
 /* ---- claims ------------------------------------------------------------- */
 
-int series_store_count(const char *state, const char *stream, uint64_t *count,
-                       struct fault *fault) {
-    const struct snapshot_request request = {state, stream, NO_SPAN,
-                                             .logged_range = NO_SPAN};
+static int count_received(const char *state, const char *stream,
+                          const char *skipped, uint64_t *count,
+                          struct fault *fault) {
+    struct shared_log_selection selection = {
+        .kind = SHARED_LOG_SERIES, .name = stream, .skipped_file = skipped};
+    struct series_log log = {0};
+    const struct snapshot_request request = {state, stream, NO_SPAN, NO_SPAN,
+                                             .log = &log};
     struct series_snapshot now = {0};
-    int result = series_store_exists(state, stream)
-                     ? series_snapshot_open(&now, &request, fault)
-                     : QRES_OK;
+    int result =
+        shared_log_select(state, &selection, series_log_add, &log, fault);
 
+    if (result == QRES_OK) {
+        result = series_snapshot_open(&now, &request, fault);
+    }
     *count = now.end_sequence;
     series_snapshot_close(&now);
+    series_log_free(&log);
     return result;
+}
+
+int series_store_count(const char *state, const char *stream, uint64_t *count,
+                       struct fault *fault) {
+    *count = 0;
+    return series_store_exists(state, stream)
+               ? count_received(state, stream, NULL, count, fault)
+               : QRES_OK;
 }
 
 bool series_store_exists(const char *state, const char *stream) {
@@ -140,6 +155,12 @@ bool series_store_is_claimed(const char *state, const char *stream) {
 
 int series_claim_open(struct series_claim *claim, const char *state,
                       const char *stream, struct fault *fault) {
+    return series_claim_open_skipping(claim, state, stream, NULL, fault);
+}
+
+int series_claim_open_skipping(struct series_claim *claim, const char *state,
+                               const char *stream, const char *skipped,
+                               struct fault *fault) {
     int result;
 
     claim->lock =
@@ -150,8 +171,8 @@ int series_claim_open(struct series_claim *claim, const char *state,
     if (result == QRES_E_STATE) {
         result = fault->result = QRES_E_IO;
     } else if (result == QRES_OK) {
-        result =
-            series_store_count(state, stream, &claim->next_sequence, fault);
+        result = count_received(state, stream, skipped, &claim->next_sequence,
+                                fault);
     }
     if (result != QRES_OK) {
         series_claim_close(claim);

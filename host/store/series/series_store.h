@@ -38,6 +38,13 @@ struct claim_pool {
 int series_claim_open(struct series_claim *claim, const char *state,
                       const char *stream, struct fault *fault);
 /*
+ * The same, but it does not read the write-ahead log `skipped`, such as
+ * "0.wal", which must not have rows of the stream. NULL skips none.
+ */
+int series_claim_open_skipping(struct series_claim *claim, const char *state,
+                               const char *stream, const char *skipped,
+                               struct fault *fault);
+/*
  * Claims the stream again if its directory was deleted. After an error the
  * claim stays open, but no row may be numbered.
  */
