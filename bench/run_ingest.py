@@ -20,6 +20,7 @@ from typing import NamedTuple
 
 import figures
 import ingest_data
+import ingest_growth
 import ingest_history
 import public_data
 from ingest_data import Workload
@@ -242,6 +243,12 @@ def report_history(options: argparse.Namespace) -> int:
     return int(options.check and any(float(row[-1]) > 2 for row in rows))
 
 
+def report_growth(options: argparse.Namespace) -> int:
+    rows = list(ingest_growth.measure(options.build.resolve()))
+    print(table(ingest_growth.HEADER, [cells for cells, _ in rows]))
+    return int(options.check and not all(is_met for _, is_met in rows))
+
+
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="directory with qres and qresd")
@@ -262,6 +269,12 @@ def parse_options() -> argparse.Namespace:
         "and write bench/results/history.md",
     )
     parser.add_argument(
+        "--growth",
+        action="store_true",
+        help="only time qresd's reloads at 100,000 series, and its creation of many "
+        "streams and names",
+    )
+    parser.add_argument(
         "--check", action="store_true", help="fail if a target is missed"
     )
     return parser.parse_args()
@@ -269,6 +282,8 @@ def parse_options() -> argparse.Namespace:
 
 def main() -> int:
     options = parse_options()
+    if options.growth:
+        return report_growth(options)
     programs = {"VictoriaMetrics": "victoria-metrics", "InfluxDB": "influxd"}
     needed = [programs[title] for title in options.servers if title in programs]
     missing = [name for name in needed if not shutil.which(name)]

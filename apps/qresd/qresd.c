@@ -60,23 +60,16 @@ static bool reserve_next_state(const struct recorder *recorder,
     return is_reserved;
 }
 
-static bool check_settings(const struct recorder *recorder) {
-    struct qresd_options next = {.settings = calloc(1, sizeof *next.settings)};
-    bool is_valid;
+static bool read_settings(const struct recorder *recorder,
+                          struct settings *next) {
+    struct qresd_options options = {.settings = next};
 
-    if (next.settings == NULL) {
+    if (!qresd_options_parse(&options, recorder->word_count, recorder->words)) {
         return false;
     }
-    is_valid =
-        qresd_options_parse(&next, recorder->word_count, recorder->words) &&
-        learner_set_check(next.settings) && web_check_tls(next.settings) &&
-        (recorder->is_test || reserve_next_state(recorder, next.settings));
-    if (is_valid) {
-        settings_log_retention(&recorder->settings, next.settings);
-    }
-    settings_free(next.settings);
-    free(next.settings);
-    return is_valid;
+    settings_digest_system(next);
+    return learner_set_check(next) && web_check_tls(next) &&
+           (recorder->is_test || reserve_next_state(recorder, next));
 }
 
 /* ---- signals ------------------------------------------------------------ */
@@ -306,6 +299,7 @@ static int run_recorder(struct recorder *recorder) {
     recorder->settings.has_old_defaults =
         release_defaults_are_old(recorder->state);
     settings_warn(&recorder->settings);
+    settings_digest_system(&recorder->settings);
     if ((!recorder->is_test &&
          take_over_state(recorder->state, true) != QRES_OK) ||
         begin(recorder) != 0) {
@@ -413,7 +407,7 @@ int main(int argc, char **argv) {
         recorder.is_test = options.test;
         recorder.word_count = argc;
         recorder.words = argv;
-        recorder.check_settings = check_settings;
+        recorder.read_settings = read_settings;
         recorder.on_reload = defer_signals;
         recorder.is_stop_deferred = is_stop_deferred;
         recorder.on_finish = close_signals;

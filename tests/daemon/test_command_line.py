@@ -162,6 +162,7 @@ def check_udp(work, host, number):
     (work / "q.ini").write_text(f"[stream a]\nudp = {host}:{port}\n")
     with recorder(work, "--config", "q.ini") as (process, logged):
         send(number, port, "1,2\n")
+        (work / "q.ini").write_text(f"sync = 2s\n[stream a]\nudp = {host}:{port}\n")
         process.send_signal(signal.SIGHUP)
         logged("reloading the configuration")
         send(number, port, "3,4\n")

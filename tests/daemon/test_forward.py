@@ -304,9 +304,9 @@ def sender_is_restarted_and_reloaded(node):
     north.hear("resumed")
     north.node.heard = ""
     north.process.send_signal(signal.SIGHUP)
-    north.hear("listening on")
+    north.hear("recording to")
     north.put(lines(20, 30))
-    north.wait(sent=10, backlog=0)
+    north.wait(sent=30, backlog=0)
     central.expect(range(30))
 
 

@@ -187,16 +187,18 @@ def small_mqtt_5_window_does_not_limit_the_rate(node):
 def stop_and_reload_duplicate_nothing(node):
     """The rows have no timestamp, so a second delivery would be a second row."""
     with Broker(node.folder) as broker:
-        process = start(node, broker.url, "x=a")
+        process = start(node, broker.url, "x=a", options=node.restartable())
         publisher = Publisher(broker, lambda i: ("a", str(i)))
         for _ in range(2):
+            process.send_signal(signal.SIGHUP)
+            process.wait_for_log("(?s)reloading.*recording to")
             await_received(node, 30)
             node.heard = ""
-            process.send_signal(signal.SIGHUP)
+            node.reload_by_restart(process)
             node.hear(process, "resumed session")
             await_received(node, 30)
             node.shut_down(process)
-            process = start(node, broker.url, "x=a")
+            process = start(node, broker.url, "x=a", options=node.restartable())
         count = publisher.finish()
         node.wait_for(lambda: count - 1 in values(node))
         node.shut_down(process)

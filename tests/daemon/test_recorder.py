@@ -375,7 +375,8 @@ def waits_for_no_program(node: Node) -> None:
     hook.write_text("#!/bin/sh\necho $$ >>told\nexec sleep 1000\n")
     hook.chmod(0o755)
     told = node.folder / "told"
-    process = node.start("--follow", "x=a", "--exec", str(hook), file_size_limit=100)
+    process = node.start("--follow", "x=a", "--exec", str(hook), *node.restartable(),
+                         file_size_limit=100)
     (node.folder / "a").write_text("t\n" + count(0, 2000))  # once the limit applies
     unlimited = (resource.RLIM_INFINITY, resource.RLIM_INFINITY)
     try:
@@ -383,7 +384,7 @@ def waits_for_no_program(node: Node) -> None:
         resource.prlimit(process.pid, resource.RLIMIT_FSIZE, unlimited)
         node.hear(process, "writing resumed")
         node.heard = ""
-        process.send_signal(signal.SIGHUP)
+        node.reload_by_restart(process)
         node.hear(process, "recording to")
         resource.prlimit(process.pid, resource.RLIMIT_FSIZE, (100, 100))
         with (node.folder / "a").open("a") as rows:
@@ -430,12 +431,17 @@ def misses_nothing_while_it_reads_settings(node: Node) -> None:
     """Neither datagrams nor questions, and no second signal ends it."""
     port, other = free_ports(2)
     path = node.folder / "q.ini"
-    path.write_text(f"[stream x]\nudp = {port}\n[stream y]\nudp = {other}\n")
+    streams = f"[stream x]\nudp = {port}\n[stream y]\nudp = {other}\n"
+    path.write_text(streams)
     process = node.start("--config", str(path), preload=compile_library(LOOPBACK_BIND))
     node.hear(process, "recording to")
     sent = 0
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
         for pause_ms in range(0, 50, 5):  # all fit into a socket's buffer
+            # Every second round requires a new start.
+            (node.folder / "new.ini").write_text(
+                f"max-streams = {100 + pause_ms // 10}\n{streams}")
+            (node.folder / "new.ini").replace(path)
             process.send_signal(signal.SIGHUP)
             time.sleep(pause_ms / 1000)
             process.send_signal(signal.SIGHUP)
@@ -490,17 +496,18 @@ def handles_signals_during_a_reload(node: Node) -> None:
     library = compile_library(PAUSED_RESTART) + ":" + controlled_disk(node)
     for gate in (node.folder / name for name in ("slow", "before", "after")):
         for number in signal.SIGTERM, signal.SIGINT, signal.SIGUSR1:
-            process = node.start("--udp", f"x={port}", preload=library)
+            process = node.start("--udp", f"x={port}", *node.restartable(),
+                                 preload=library)
             node.hear(process, "recording to")
             send()  # starts the worker threads, which receive signals too
             if gate.name == "slow":  # the reload waits for the sync of that row
-                process.send_signal(signal.SIGHUP)
+                node.reload_by_restart(process)
                 node.hear(process, "reloading")
                 gate.touch()
                 time.sleep(0.05)  # lets it stop reading the socket
             else:
                 gate.touch()
-                process.send_signal(signal.SIGHUP)
+                node.reload_by_restart(process)
                 node.hear(process, "paused")
             send()
             process.send_signal(number)
@@ -514,10 +521,10 @@ def handles_signals_during_a_reload(node: Node) -> None:
 
 
 def reports_a_loss_when_stopped_during_a_reload(node: Node) -> None:
-    process = node.start("--follow", "x=a", file_size_limit=100)
+    process = node.start("--follow", "x=a", *node.restartable(), file_size_limit=100)
     (node.folder / "a").write_text("n,m\n" + count(0, 2000))
     node.hear(process, "writing failed")
-    process.send_signal(signal.SIGHUP)
+    node.reload_by_restart(process)
     node.hear(process, "reloading")
     (node.folder / "a").unlink()  # another start would have nothing to write
     process.terminate()

@@ -332,7 +332,7 @@ def fifo_without_a_writer_blocks_nothing(node):
 def fifo_with_one_writer_after_another(node):
     fifo = node.folder / "fifo"
     os.mkfifo(fifo)
-    process = node.start("--follow", f"x={fifo}")
+    process = node.start("--follow", f"x={fifo}", *node.restartable())
     fifo.write_text(HEAD + count(0, 5).rstrip())  # closing ends the line
     await_row(node, 4)
     for number in range(5, 25):
@@ -340,6 +340,8 @@ def fifo_with_one_writer_after_another(node):
     fifo.write_text(count(25, 60000))  # more than may wait for the disk
     await_row(node, 59999)
     process.send_signal(signal.SIGHUP)
+    process.wait_for_log("(?s)reloading.*recording to")
+    node.reload_by_restart(process)
     node.hear(process, "restart qresd")
     fifo.unlink()
     os.mkfifo(fifo)

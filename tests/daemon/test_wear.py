@@ -130,7 +130,7 @@ def forwarded_rows_are_durable_before_their_receipt(node):
 
 
 def break_disk_after_early_row(node):
-    server = Influx(node, *EARLY, preload=controlled_disk(node))
+    server = Influx(node, *EARLY, *node.restartable(), preload=controlled_disk(node))
     write(server, 1, ("m", "idle"))
     write(server, 2)
     (node.folder / "broken").touch()
@@ -192,7 +192,7 @@ def a_reload_keeps_unwritten_posts(node):
 
 def a_reload_outlasts_a_new_failure(node):
     server = break_disk_after_early_row(node)
-    server.process.send_signal(signal.SIGHUP)
+    node.reload_by_restart(server.process)
     server.process.wait_for_log("(?s)reloading.*the reload waits")
     (node.folder / "broken").unlink()
     server.process.wait_for_log("(?s)reloading.*recording to")
@@ -202,7 +202,7 @@ def a_reload_outlasts_a_new_failure(node):
 
 def a_stop_ends_that_wait_with_an_error(node):
     server = break_disk_after_early_row(node)
-    server.process.send_signal(signal.SIGHUP)
+    node.reload_by_restart(server.process)
     node.hear(server.process, "the reload waits")
     server.process.terminate()
     assert node.end(server.process) == 3 and "1 rows lost" in node.said, node.said

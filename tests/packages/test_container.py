@@ -231,7 +231,7 @@ def keeps_rows_and_tokens_in_the_volume(engine):
     assert write(device) == 204
     assert token not in engine.process.log
     engine.send(signal.SIGHUP)
-    engine.process.wait_for_log(r"(?s)reloading.*listening on")
+    engine.process.wait_for_log(r"(?s)reloading.*recording to")
     engine.stop()
     assert engine.health() == 1
     engine.create()

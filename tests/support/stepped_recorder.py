@@ -105,15 +105,11 @@ class SteppedRecorder(Recorder):
         assert response.startswith((b"HTTP/1.1 200", b"HTTP/1.1 204")), response
 
     def reload(self) -> None:
-        """Requires valid settings, with which the recorder executes itself again."""
+        """Requires valid settings that the recorder applies without a new start."""
         logged = len(self.log)
         self.process.send_signal(signal.SIGHUP)
-        while self.settle() and self.run_next_timer():
-            pass
-        self.control, self.writer = self.listener.accept()[0], None
-        self.control.settimeout(self.busy_limit_s)
-        assert self.settle(), self.log
-        self._port = int(self.wait_for_log(r"listening on \S*:(\d+)\s", logged)[1])
+        while "recording to" not in self.log[logged:]:
+            assert self.settle() and self.run_next_timer(), self.log
 
     def stop(self) -> None:
         self.process.terminate()

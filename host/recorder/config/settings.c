@@ -327,6 +327,7 @@ bool settings_put(struct settings *settings, const char *stream,
     if (type == NULL && found == NULL) {
         return false;
     }
+    settings_digest_key(settings, stream, key, value);
     if (stream == NULL && (type != NULL || found->is_of_stream)) {
         return setting_refuse(reason, "misplaced key", key,
                               "put it in a [stream NAME] section");

@@ -198,6 +198,7 @@ struct settings {
     struct setting_origin origins[SETTING_KEYS];
     char warnings[SETTINGS_WARNINGS_MAX][REASON_SIZE]; /* the first ones */
     size_t warning_count;
+    uint32_t fixed_digest; /* see "Settings reload" */
 };
 
 /* Who said a key outside streams; NULL: nobody, so its default holds. */
@@ -265,6 +266,23 @@ int64_t settings_notify_repeat_s(const struct settings *settings);
 uint64_t settings_identify(const struct settings *settings);
 /* Either half may change between two runs of one recorder. */
 bool settings_is_same_recorder(uint64_t left, uint64_t right);
+
+/* ==== Settings reload (settings_reload.c) ================================= */
+
+/*
+ * A running recorder can take over the *live* keys. The others are fixed, and
+ * so are the files that they name.
+ */
+
+/* Adds a key to `fixed_digest` unless it is live. `stream` may be NULL. */
+void settings_digest_key(struct settings *settings, const char *stream,
+                         const char *key, const char *value);
+/* Adds the program and the resolved addresses, after the last key. */
+void settings_digest_system(struct settings *settings);
+/* Whether settings_swap_live() suffices to make `next` apply. */
+bool settings_differ_only_live(const struct settings *settings,
+                               const struct settings *next);
+void settings_swap_live(struct settings *settings, struct settings *next);
 
 /* ==== Rule settings (rule_settings.c) ===================================== */
 

@@ -108,69 +108,49 @@ dashboard_settings_explain(const struct dashboard_settings *dashboard,
     return !is_running || problem[0] != '\0' ? out : NULL;
 }
 
-/* Takes `added`. The last events of the old rule are still routed by it. */
-static void replace_rule(struct dashboard_settings *dashboard,
-                         struct rule_setting **link,
-                         struct rule_setting *added) {
-    struct rule_setting *removed = *link;
+/* The rules of the file that can run, as a list. */
+static struct rule_setting *
+parse_listed_rules(const struct dashboard_settings *dashboard) {
+    struct rule_setting *listed = NULL;
+    struct rule_setting **link = &listed;
 
-    if (!rule_set_change(dashboard->rules, dashboard->settings, dashboard->hook,
-                         removed, added)) {
-        rule_setting_free_list(added);
-        return;
-    }
-    *link = removed != NULL ? removed->next : NULL;
-    if (added != NULL) {
-        added->next = *link;
-        *link = added;
-    }
-    if (removed != NULL) {
-        removed->next = NULL;
-        rule_setting_free_list(removed);
-    }
-}
-
-static void remove_unlisted_rules(struct dashboard_settings *dashboard) {
-    struct rule_setting *next;
-
-    for (struct rule_setting *rule = dashboard->settings->rules; rule != NULL;
-         rule = next) {
-        const struct dashboard_record wanted = {DASHBOARD_RULE, {rule->name}};
-
-        next = rule->next;
-        if (rule->is_from_dashboard &&
-            dashboard_file_find(&dashboard->file, &wanted) == NULL) {
-            replace_rule(dashboard, find_link(dashboard->settings, rule->name),
-                         NULL);
-        }
-    }
-}
-
-/* Before the start, it only has to extend the list of the settings. */
-static void apply_listed_rules(struct dashboard_settings *dashboard,
-                               bool has_started) {
-    for (size_t i = 0; i < dashboard->file.records.count; i++) {
+    for (size_t i = 0;
+         dashboard->runs_rules && i < dashboard->file.records.count; i++) {
         const struct dashboard_record *record =
             &dashboard->file.records.items[i];
         char problem[REASON_SIZE];
-        struct rule_setting *rule =
-            record->kind == DASHBOARD_RULE
-                ? dashboard_settings_parse_rule(dashboard, record, problem)
-                : NULL;
-        struct rule_setting **link;
 
-        if (rule == NULL) {
-            continue;
-        }
-        link = find_link(dashboard->settings, rule->name);
-        if (!has_started) {
-            *link = rule;
-        } else if (*link == NULL || strcmp((*link)->text, rule->text) != 0) {
-            replace_rule(dashboard, link, rule);
-        } else {
-            rule_setting_free_list(rule);
+        if (record->kind == DASHBOARD_RULE) {
+            *link = dashboard_settings_parse_rule(dashboard, record, problem);
+            link = *link != NULL ? &(*link)->next : link;
         }
     }
+    return listed;
+}
+
+/* Takes `listed`, and frees the dashboard's former rules. */
+static void link_listed_rules(struct settings *settings,
+                              struct rule_setting *listed) {
+    struct rule_setting **link = &settings->rules;
+
+    while (*link != NULL && !(*link)->is_from_dashboard) {
+        link = &(*link)->next;
+    }
+    rule_setting_free_list(*link);
+    *link = listed;
+}
+
+/* The last events of a removed rule are still routed by it. */
+static bool run_listed_rules(struct dashboard_settings *dashboard) {
+    struct rule_setting *listed = parse_listed_rules(dashboard);
+
+    if (!rule_set_change(dashboard->rules, dashboard->settings, dashboard->hook,
+                         listed)) {
+        rule_setting_free_list(listed);
+        return false;
+    }
+    link_listed_rules(dashboard->settings, listed);
+    return true;
 }
 
 /* ---- life cycle --------------------------------------------------------- */
@@ -205,10 +185,11 @@ static void claim_rules(struct dashboard_settings *dashboard) {
         (is_candidate && !row_delivery_has_other_recorder(state));
 }
 
-void dashboard_settings_open(struct dashboard_settings *dashboard) {
+static void load_dashboard_file(struct dashboard_settings *dashboard) {
     size_t count;
 
-    dashboard->hook->names.dashboard = &dashboard->file;
+    dashboard_file_free(&dashboard->file);
+    dashboard->fault = (struct fault){0};
     if (dashboard_file_read(&dashboard->file, dashboard->state,
                             &dashboard->fault) != QRES_OK) {
         dashboard_file_free(&dashboard->file);
@@ -216,12 +197,22 @@ void dashboard_settings_open(struct dashboard_settings *dashboard) {
     claim_rules(dashboard);
     count = dashboard->file.counts[DASHBOARD_RULE];
     if (count != 0 && dashboard->runs_rules) {
-        apply_listed_rules(dashboard, false);
         news("rules from the dashboard: %zu", count);
     } else if (!dashboard->is_owner) {
         news("warning: this recorder does not run the dashboard's rules, which "
              "were saved by one with other settings");
     }
+}
+
+void dashboard_settings_open(struct dashboard_settings *dashboard) {
+    dashboard->hook->names.dashboard = &dashboard->file;
+    load_dashboard_file(dashboard);
+    link_listed_rules(dashboard->settings, parse_listed_rules(dashboard));
+}
+
+bool dashboard_settings_reload(struct dashboard_settings *dashboard) {
+    load_dashboard_file(dashboard);
+    return run_listed_rules(dashboard);
 }
 
 void dashboard_settings_report(struct dashboard_settings *dashboard) {
@@ -291,9 +282,7 @@ int dashboard_settings_change(struct dashboard_settings *dashboard,
     dashboard->file = changed;
     /* A replaced file may have other rules, even if only a name has changed. */
     claim_rules(dashboard);
-    if (dashboard->runs_rules) {
-        remove_unlisted_rules(dashboard);
-        apply_listed_rules(dashboard, true);
+    if (dashboard->runs_rules && run_listed_rules(dashboard)) {
         notifier_reroute(dashboard->notifier);
     }
     dashboard->fault = (struct fault){0};

@@ -29,6 +29,11 @@ struct dashboard_settings {
 
 /* Precedes rule_set_open(). It does not fail. */
 void dashboard_settings_open(struct dashboard_settings *dashboard);
+/*
+ * Reads the file again, and runs its rules after the newly configured ones.
+ * Returns as rule_set_change().
+ */
+bool dashboard_settings_reload(struct dashboard_settings *dashboard);
 /* Raises or ends the alert about settings that are not in effect. */
 void dashboard_settings_report(struct dashboard_settings *dashboard);
 

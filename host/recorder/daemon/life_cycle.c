@@ -83,7 +83,7 @@ static bool gives_up_writing(struct recorder *recorder) {
             !postpone_reload(recorder));
 }
 
-static bool can_reload(struct recorder *recorder) {
+static bool can_restart_sources(const struct recorder *recorder) {
     for (size_t i = 0; i < recorder->settings.count; i++) {
         const struct source *source = &recorder->set.sources[i];
 
@@ -92,42 +92,60 @@ static bool can_reload(struct recorder *recorder) {
             return false;
         }
     }
-    recorder->is_again = false;
-    return recorder->check_settings(recorder);
+    return true;
 }
 
-/*
- * Settings that are wrong are said, and the old ones hold. Else all ends as
- * ever and the program starts anew: nothing is left of the old settings.
- */
+/* All ends as at a stop, so nothing is left of the old settings. */
+static void begin_restart(struct recorder *recorder) {
+    recorder->is_again = true;
+    for (size_t i = 0; i < recorder->settings.count; i++) {
+        struct source *source = &recorder->set.sources[i];
+
+        if (source->type->hand_over != NULL) {
+            source->type->hand_over(source);
+        }
+    }
+    web_hand_on(recorder->web);
+    recorder_stop(recorder);
+    recorder->is_stopped = true;
+    recorder->on_reload();
+}
+
+/* Invalid settings are reported, and the old ones stay in effect. */
 void recorder_reload(struct recorder *recorder) {
     char reason[HOOK_TEXT_SIZE] = "out of memory";
+    struct settings *next;
     bool is_possible;
+    bool is_live;
 
-    recorder->is_reload_due = false;
+    recorder->is_reload_due = recorder->next != NULL;
+    if (recorder->is_reload_due) {
+        return;
+    }
+    next = calloc(1, sizeof *next);
     news_copy_to(reason);
-    is_possible = can_reload(recorder);
+    is_possible = next != NULL && recorder->read_settings(recorder, next);
+    is_live = is_possible && !recorder->is_test &&
+              settings_differ_only_live(&recorder->settings, next);
+    is_possible = is_live || (is_possible && can_restart_sources(recorder));
     news_copy_to(NULL);
     if (!is_possible) {
         self_check_refuse_reload(recorder, reason);
         news("the previous configuration stays in effect");
-        return;
-    }
-    recorder->is_again = !postpone_reload(recorder);
-    if (recorder->is_again) {
-        news("reloading the configuration");
-        for (size_t i = 0; i < recorder->settings.count; i++) {
-            struct source *source = &recorder->set.sources[i];
-
-            if (source->type->hand_over != NULL) {
-                source->type->hand_over(source);
-            }
+    } else if (!postpone_reload(recorder)) {
+        settings_log_retention(&recorder->settings, next);
+        news("reloading the configuration%s",
+             is_live ? "" : ", which requires a new start");
+        if (is_live) {
+            live_reload_begin(recorder, next);
+            return;
         }
-        web_hand_on(recorder->web);
-        recorder_stop(recorder);
-        recorder->is_stopped = true;
-        recorder->on_reload();
+        begin_restart(recorder);
     }
+    if (next != NULL) {
+        settings_free(next);
+    }
+    free(next);
 }
 
 static void resume_reload(struct recorder *recorder) {
@@ -374,7 +392,10 @@ static void is_second(uv_timer_t *timer) {
     }
     share_forecast(recorder, is_behind || is_over);
     is_done |= gives_up_writing(recorder);
-    resume_reload(recorder);
+    if (!is_done) {
+        resume_reload(recorder);
+    }
+    is_done &= recorder->next == NULL;
     if (!tick_forwarders(recorder, is_done) || !is_done) {
         /* What is left need not wait for a second; a slow disk has its time. */
         (void)uv_timer_start(timer, is_second,
@@ -400,14 +421,8 @@ static struct stream_monitor *monitor_of_source(void *context, size_t index) {
 }
 
 static bool init_sources(struct recorder *recorder) {
-    uint64_t series_max =
-        2 * (uint64_t)recorder->settings.max_series + BEHAVIOUR_COLUMN_MAX;
-
     recorder->behaviours = (struct behaviour_set){
-        .settings = &recorder->settings,
-        .state = recorder->state,
-        .budget.max =
-            series_max < UINT32_MAX ? (uint32_t)series_max : UINT32_MAX};
+        .settings = &recorder->settings, .state = recorder->state};
     recorder->hook.behaviours = &recorder->behaviours;
     recorder->set =
         (struct source_set){.settings = &recorder->settings,
@@ -419,6 +434,7 @@ static bool init_sources(struct recorder *recorder) {
                                        .detectors = &recorder->detectors,
                                        .swarm = &recorder->joined,
                                        .is_test = recorder->is_test}};
+    recorder_limit_series(recorder);
     if (!recorder->is_test &&
         !source_set_reserve(&recorder->settings, recorder->state)) {
         return false;

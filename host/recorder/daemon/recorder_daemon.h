@@ -285,6 +285,8 @@ struct recorder {
     struct group_commit group;
     uv_loop_t loop;
     uv_timer_t timer;
+    struct settings *next;   /* that a reload is about to apply; or NULL */
+    uv_timer_t reload_timer; /* waits for the notifier meanwhile */
     struct status status;
     struct hook hook;
     struct notifier notifier;
@@ -321,9 +323,10 @@ struct recorder {
     struct forecast_sharing *forecast; /* or NULL */
     int word_count;
     char **words;
-    /* Supplied by the program: are the settings valid if read again now? */
-    bool (*check_settings)(const struct recorder *recorder);
-    /* Supplied by the program: a reload has begun. */
+    /* Supplied by the program: reads into zeroed settings; false if invalid. */
+    bool (*read_settings)(const struct recorder *recorder,
+                          struct settings *next);
+    /* Supplied by the program: a reload by a new start has begun. */
     void (*on_reload)(void);
     /* Supplied by the program: has a stop been requested since then? */
     bool (*is_stop_deferred)(void);
@@ -347,7 +350,10 @@ int recorder_open(struct recorder *recorder);
 /* Ends all sources. The loop returns once their rows are durable. */
 void recorder_stop(struct recorder *recorder);
 
-/* Stops with `is_again` set, if the settings are valid and no data is lost. */
+/*
+ * Applies the settings as they are now, if they are valid and no data is lost.
+ * If that takes a new start, it stops with `is_again` set.
+ */
 void recorder_reload(struct recorder *recorder);
 
 void recorder_leave_swarm(struct recorder *recorder);

@@ -60,6 +60,8 @@ void gap_watch_tick(struct recorder *recorder, bool is_over);
 void self_check_open(struct recorder *recorder);
 /* Once a second. */
 void self_check_tick(struct recorder *recorder, bool is_over);
+/* After a start or a reload: announces the problems that remain. */
+void self_check_confirm_settings(struct recorder *recorder);
 /* After a failed start, whose cause may be another recorder with rules. */
 void self_check_report_lockout(struct recorder *recorder);
 /* Modifies `reason`. */
@@ -69,6 +71,13 @@ void self_check_refuse_reload(struct recorder *recorder, char *reason);
  * reached limit and a nearly full disk do not count. Makes two system calls.
  */
 bool recorder_can_record(struct recorder *recorder, char reason[STATUS_REASON]);
+
+/* ==== Live reload (live_reload.c) ========================================= */
+
+/* Takes `next`, and applies its live keys as soon as the notifier is idle. */
+void live_reload_begin(struct recorder *recorder, struct settings *next);
+/* Sets the limits that follow from max-series. */
+void recorder_limit_series(struct recorder *recorder);
 
 /* ==== Forward status (forward_status.c) =================================== */
 

@@ -166,6 +166,10 @@ void self_check_open(struct recorder *recorder) {
     recorder->check.is_open = true;
     gap_watch_open(recorder);
     rule_watch_open(&recorder->rules, &recorder->hook);
+    self_check_confirm_settings(recorder);
+}
+
+void self_check_confirm_settings(struct recorder *recorder) {
     unprotected_end(&recorder->hook, "reload", "The configuration is in effect",
                     "the configuration has been loaded");
     unprotected_visit(&recorder->hook, "", announce_problem,

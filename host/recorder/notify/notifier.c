@@ -568,14 +568,19 @@ static void sleep_until(struct notifier *notifier, uint64_t due_ms,
                          wait_ms + WAIT_MIN_MS, 0);
 }
 
-static void close_targets(struct notifier *notifier) {
-    if (is_delivering(notifier)) {
-        uv_close((uv_handle_t *)&notifier->timer, NULL);
-    }
+static void end_deliveries(struct notifier *notifier) {
     notifier->phase = NOTIFIER_STOPPED;
     for (size_t i = 0; i < notifier->target_count; i++) {
         notifier_target_close(&notifier->targets[i]);
     }
+}
+
+static void close_targets(struct notifier *notifier) {
+    if (notifier->has_timer) {
+        uv_close((uv_handle_t *)&notifier->timer, NULL);
+    }
+    notifier->has_timer = false;
+    end_deliveries(notifier);
 }
 
 static void on_notifier_timer(uv_timer_t *timer) {
@@ -695,7 +700,10 @@ void notifier_start(struct notifier *notifier) {
         target_report_end_removed(notifier);
     }
     if (notifier->phase == NOTIFIER_OPEN) {
-        (void)uv_timer_init(notifier->hook->loop, &notifier->timer);
+        if (!notifier->has_timer) {
+            (void)uv_timer_init(notifier->hook->loop, &notifier->timer);
+        }
+        notifier->has_timer = true;
         notifier->timer.data = notifier;
         notifier->phase = NOTIFIER_RUNNING;
         advance_clock(notifier);
@@ -717,6 +725,43 @@ bool notifier_is_busy(const struct notifier *notifier) {
         }
     }
     return false;
+}
+
+void notifier_pause(struct notifier *notifier) {
+    notifier->is_reloading = true;
+    notifier->stop_ms = monotonic_ms() + RELOAD_PATIENCE_MS;
+}
+
+bool notifier_is_paused(const struct notifier *notifier) {
+    unsigned running = 0;
+
+    for (size_t i = 0; i < notifier->target_count; i++) {
+        running += notifier->targets[i].running;
+    }
+    return !notifier->file.is_syncing &&
+           (running == 0 || monotonic_ms() >= notifier->stop_ms);
+}
+
+static void close_queue(struct notifier *notifier) {
+    notifier->hook->queue = NULL;
+    notifier->hook->queue_path = NULL;
+    notify_file_close(&notifier->file);
+    if (notifier->queue.waiting_count != 0 && notifier->file.is_stale) {
+        news("undelivered notifications that could not be saved: %zu",
+             notifier->queue.waiting_count);
+    }
+}
+
+void notifier_reset(struct notifier *notifier) {
+    end_deliveries(notifier);
+    close_queue(notifier);
+    notify_queue_clear(&notifier->queue);
+    if (notifier->has_timer) {
+        (void)uv_timer_stop(&notifier->timer);
+    }
+    /* The loop still knows the timer, which keeps its address. */
+    *notifier = (struct notifier){.timer = notifier->timer,
+                                  .has_timer = notifier->has_timer};
 }
 
 void notifier_stop(struct notifier *notifier, bool is_reloading) {
@@ -741,13 +786,9 @@ void notifier_close(struct notifier *notifier) {
         close_targets(notifier);
         (void)uv_run(notifier->hook->loop, UV_RUN_NOWAIT);
     }
-    notifier->hook->queue = NULL;
-    notifier->hook->queue_path = NULL;
-    notify_file_close(&notifier->file);
-    if (notifier->queue.waiting_count != 0) {
-        news("undelivered notifications %s: %zu",
-             notifier->file.is_stale ? "that could not be saved"
-                                     : "kept for the next start",
+    close_queue(notifier);
+    if (notifier->queue.waiting_count != 0 && !notifier->file.is_stale) {
+        news("undelivered notifications kept for the next start: %zu",
              notifier->queue.waiting_count);
     }
     notify_queue_clear(&notifier->queue);

@@ -71,6 +71,7 @@ struct notifier {
     struct notify_queue queue;
     struct notify_file file;
     uv_timer_t timer;
+    bool has_timer;
     int64_t repeat_s; /* 0: no reminders */
     uint64_t serial;  /* of the last entry */
     /* Other times are on this clock, which is never set back, unless noted. */
@@ -116,6 +117,12 @@ bool notifier_has_reported(struct notifier *notifier,
 void notifier_reroute(struct notifier *notifier);
 /* After a start: sends an `unprotected` alert to the targets that lack it. */
 void notifier_announce(struct notifier *notifier, const struct alert *alert);
+/* For a reload: starts no more attempts, and gives the running ones a second. */
+void notifier_pause(struct notifier *notifier);
+/* After that: whether notifier_reset() may follow. */
+bool notifier_is_paused(const struct notifier *notifier);
+/* Saves the queue and closes the targets. It can then be opened again. */
+void notifier_reset(struct notifier *notifier);
 /* Gives deliveries a few seconds. The rest wait for the next start. */
 void notifier_stop(struct notifier *notifier, bool is_reloading);
 /* After the loop has ended. */

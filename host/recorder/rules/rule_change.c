@@ -1,8 +1,8 @@
 /*
- * rule_change.c: adds, replaces and removes a rule while the recorder runs.
+ * rule_change.c: adds, replaces and removes rules while the recorder runs.
  *
  * Module: recorder/rules. Spec: spec/dashboard_settings.md 2. The other rules
- * keep all their state, which a reload would partly forget.
+ * keep all their state.
  */
 #include "rule_gate_private.h"
 #include "settings.h"
@@ -10,100 +10,148 @@
 
 #define SCAN_WAIT_TICKS 2 /* in which the buffered rows are written */
 
-static struct rule *find_rule(const struct rule_set *set,
-                              const struct rule_setting *setting) {
-    struct rule *rule = set->rules.items;
+struct rule_change {
+    struct rule *rules; /* [count], the new ones */
+    size_t count;
+    struct rule_fate {
+        struct rule *successor; /* in `rules`; NULL if the rule is removed */
+        bool is_reworded;       /* its text differs, but not its fingerprint */
+    } * fates;                  /* numbered like the old rules */
+    bool is_different;          /* in more than the addresses of settings */
+};
 
-    for (; rule->setting != setting; rule++) {
-        QRES_ASSERT(rule + 1 < set->rules.items + set->rules.count);
-    }
-    return rule;
-}
+/* Until move_rules(), a rule that continues has only two of its members. */
+static void plan_rule(const struct rule_set *set, struct rule_change *change,
+                      const struct rule_setting *setting) {
+    struct rule *rule = &change->rules[change->count++];
 
-/* Copies a rule, and directs its series and its hidden rule to the copy. */
-static void move_rule(struct rule_set *set, const struct rule *from,
-                      struct rule *to) {
-    *to = *from;
-    if (to->second != NULL) {
-        to->second->first = to;
-    }
-    for (size_t i = 0; i < set->state.series.count; i++) {
-        if (set->state.series.items[i].rule == from) {
-            set->state.series.items[i].rule = to;
+    for (size_t i = 0; i < set->rules.count; i++) {
+        const struct rule *old = &set->rules.items[i];
+
+        if (old->setting->fingerprint == setting->fingerprint &&
+            strcmp(old->setting->name, setting->name) == 0) {
+            const bool is_reworded =
+                strcmp(old->setting->text, setting->text) != 0;
+
+            *rule = (struct rule){.setting = setting, .second = old->second};
+            change->fates[i] = (struct rule_fate){rule, is_reworded};
+            change->is_different |= is_reworded || i != change->count - 1;
+            return;
         }
     }
+    *rule = (struct rule){.setting = setting,
+                          .is_new = true,
+                          .added_s = wall_clock_s(),
+                          .sound_s = set->reviewed_s,
+                          .streamless_s = set->reviewed_s};
+    change->is_different = true;
 }
 
-static bool append_rule(struct rule_set *set,
-                        const struct rule_setting *setting) {
-    const size_t count = set->rules.count;
-    struct rule *grown = calloc(count + 1, sizeof *grown);
+/* Gives the new rules their hidden ones. */
+static bool open_new_gates(struct rule_set *set,
+                           const struct rule_change *change) {
+    struct rule *old = set->rules.items;
+    const size_t old_count = set->rules.count;
+    bool is_open;
 
-    if (grown == NULL) {
-        return false;
+    set->rules.items = change->rules;
+    set->rules.count = change->count;
+    is_open = rule_gates_open(set);
+    set->rules.items = old;
+    set->rules.count = old_count;
+    for (size_t i = 0; !is_open && i < change->count; i++) {
+        if (change->rules[i].is_new) {
+            free(change->rules[i].second);
+        }
     }
-    for (size_t i = 0; i < count; i++) {
-        move_rule(set, &set->rules.items[i], &grown[i]);
-    }
-    grown[count] = (struct rule){.setting = setting,
-                                 .is_new = true,
-                                 .added_s = wall_clock_s(),
-                                 .sound_s = set->reviewed_s,
-                                 .streamless_s = set->reviewed_s};
-    free(set->rules.items);
-    set->rules.items = grown;
-    set->rules.count = set->rules.capacity = count + 1;
-    if (!rule_gates_open(set)) {
-        set->rules.count = count;
-        return false;
-    }
-    rule_set_adopt_series(set, setting->name);
-    return true;
+    return is_open;
 }
 
-/* With `keeps_unaffected`, only those that new quotes around a * exclude. */
-static void retire_series(struct rule_set *set, const struct rule *rule,
-                          bool keeps_unaffected) {
+static void adopt_setting(struct rule *rule, const struct rule_setting *setting,
+                          bool is_reworded) {
+    rule->setting = setting;
+    if (is_reworded) {
+        rule->near = (struct near_word){0};
+    }
+}
+
+/*
+ * Retires the series of removed rules, and those that new quotes around a *
+ * exclude. Returns whether there were any.
+ */
+static bool retire_series(struct rule_set *set,
+                          const struct rule_change *change) {
+    bool has_retired = false;
+
     for (size_t i = 0; i < set->state.series.count; i++) {
         struct rule_series *series = &set->state.series.items[i];
+        const struct rule *rule = series->rule;
+        const struct rule_fate *fate;
 
-        if (series->rule != NULL &&
-            (series->rule == rule || series->rule == rule->second) &&
-            (!keeps_unaffected ||
-             (!series->is_placeholder &&
-              rule_was_narrowed(series->rule,
-                                rule_state_subject(&set->state, series))))) {
+        if (rule == NULL) {
+            continue;
+        }
+        fate = &change->fates[(rule->first != NULL ? rule->first : rule) -
+                              set->rules.items];
+        if (fate->successor == NULL ||
+            (fate->is_reworded && !series->is_placeholder &&
+             rule_was_narrowed(rule,
+                               rule_state_subject(&set->state, series)))) {
             rule_series_retire(set, series, "the rule was changed or removed");
+            has_retired = true;
         }
     }
-    rule_state_sweep(&set->state);
+    return has_retired;
 }
 
-static void remove_rule(struct rule_set *set, struct rule *rule) {
-    const struct rule *last = &set->rules.items[set->rules.count - 1];
+static void update_rules(struct rule_set *set,
+                         const struct rule_change *change) {
+    for (size_t i = 0; i < set->rules.count; i++) {
+        const struct rule_fate *fate = &change->fates[i];
+        struct rule *rule = &set->rules.items[i];
 
-    retire_series(set, rule, false);
-    rule_partner_forget(rule);
-    free(rule->unpaired);
-    free(rule->misfit);
-    free(rule->second != NULL ? rule->second->misfit : NULL);
-    free(rule->second);
-    for (; rule != last; rule++) {
-        move_rule(set, rule + 1, rule);
+        if (fate->successor != NULL) {
+            adopt_setting(rule, fate->successor->setting, fate->is_reworded);
+        }
+        if (fate->successor != NULL && rule->second != NULL) {
+            adopt_setting(rule->second, rule->setting->second,
+                          fate->is_reworded);
+        }
     }
-    set->rules.count--;
+    if (change->is_different && retire_series(set, change)) {
+        rule_state_sweep(&set->state);
+    }
 }
 
-/* For a setting with the same fingerprint. */
-static void update_rule(struct rule_set *set, struct rule *rule,
-                        const struct rule_setting *setting) {
-    rule->setting = setting;
-    rule->near = (struct near_word){0};
-    if (rule->second != NULL) {
-        rule->second->setting = setting->second;
-        rule->second->near = (struct near_word){0};
+/* Directs the series and the hidden rules to the successors. */
+static void move_rules(struct rule_set *set, const struct rule_change *change) {
+    for (size_t i = 0; i < set->state.series.count; i++) {
+        struct rule **rule = &set->state.series.items[i].rule;
+
+        if (*rule != NULL && (*rule)->first == NULL) {
+            *rule = change->fates[*rule - set->rules.items].successor;
+        }
     }
-    retire_series(set, rule, true);
+    for (size_t i = 0; i < set->rules.count; i++) {
+        struct rule *successor = change->fates[i].successor;
+        struct rule *rule = &set->rules.items[i];
+
+        if (successor == NULL) {
+            rule_partner_forget(rule);
+            free(rule->unpaired);
+            free(rule->misfit);
+            free(rule->second != NULL ? rule->second->misfit : NULL);
+            free(rule->second);
+            continue;
+        }
+        *successor = *rule;
+        if (rule->second != NULL) {
+            rule->second->first = successor;
+        }
+    }
+    free(set->rules.items);
+    set->rules.items = change->rules;
+    set->rules.count = set->rules.capacity = change->count;
 }
 
 /* A recorder without rules has neither the state nor its lock. */
@@ -118,29 +166,63 @@ static bool resume_set(struct rule_set *set, const struct settings *settings,
     return true;
 }
 
-bool rule_set_change(struct rule_set *set, const struct settings *settings,
-                     struct hook *hook, const struct rule_setting *removed,
-                     const struct rule_setting *added) {
-    bool is_changed = true;
-
-    if (set->state.directory == NULL && !resume_set(set, settings, hook)) {
-        return false;
+static void apply_rule_change(struct rule_set *set,
+                              const struct rule_change *change) {
+    if (change->is_different) {
+        rule_scan_stop(set);
+        set->generation++;
+        set->scan_tick = set->ticks + SCAN_WAIT_TICKS;
     }
-    rule_scan_stop(set);
-    set->generation++;
-    if (removed != NULL && added != NULL &&
-        removed->fingerprint == added->fingerprint) {
-        update_rule(set, find_rule(set, removed), added);
-    } else {
-        is_changed = added == NULL || append_rule(set, added);
-        if (is_changed && removed != NULL) {
-            remove_rule(set, find_rule(set, removed));
+    update_rules(set, change);
+    move_rules(set, change);
+    for (size_t i = 0; i < set->rules.count; i++) {
+        if (set->rules.items[i].is_new) {
+            rule_set_adopt_series(set, set->rules.items[i].setting->name);
         }
     }
     rule_bind_streams(set);
     rule_class_prune(set);
-    rule_watch_open(set, hook);
-    hook->rules = set->rules.count != 0 ? set : NULL;
-    set->scan_tick = set->ticks + SCAN_WAIT_TICKS;
-    return is_changed;
+    rule_watch_open(set, set->hook);
+    set->hook->rules = set->rules.count != 0 ? set : NULL;
+}
+
+bool rule_set_change(struct rule_set *set, const struct settings *settings,
+                     struct hook *hook, const struct rule_setting *listed) {
+    const struct rule_setting *each;
+    struct rule_change change = {0};
+    size_t count = 0;
+    bool is_possible;
+
+    set->usual_targets = settings->notify_to;
+    for (each = settings->rules; each != NULL; each = each->next) {
+        count += !each->is_from_dashboard;
+    }
+    for (each = listed; each != NULL; each = each->next) {
+        count++;
+    }
+    if (count == 0 && set->rules.count == 0) {
+        return true;
+    }
+    change.rules = calloc(count + 1, sizeof *change.rules);
+    change.fates = calloc(set->rules.count + 1, sizeof *change.fates);
+    change.is_different = count != set->rules.count;
+    is_possible =
+        change.rules != NULL && change.fates != NULL &&
+        (set->state.directory != NULL || resume_set(set, settings, hook));
+    for (each = settings->rules;
+         is_possible && each != NULL && !each->is_from_dashboard;
+         each = each->next) {
+        plan_rule(set, &change, each);
+    }
+    for (each = listed; is_possible && each != NULL; each = each->next) {
+        plan_rule(set, &change, each);
+    }
+    is_possible = is_possible && open_new_gates(set, &change);
+    if (is_possible) {
+        apply_rule_change(set, &change);
+    } else {
+        free(change.rules);
+    }
+    free(change.fates);
+    return is_possible;
 }

@@ -373,13 +373,13 @@ const char *rule_set_worst(struct rule_set *set, const struct alert_key *key,
 /* ---- rule_change.c ------------------------------------------------------ */
 
 /*
- * Replaces one rule of a running recorder; either may be NULL. The caller frees
- * `removed` afterwards. Returns false, and changes nothing, without memory or
- * if another recorder has the lock.
+ * Makes a running recorder run the configured rules of `settings`, and the list
+ * `listed` in place of the dashboard's. The caller frees the former rules
+ * afterwards. Returns false, and keeps those, without memory or if another
+ * recorder has the lock.
  */
 bool rule_set_change(struct rule_set *set, const struct settings *settings,
-                     struct hook *hook, const struct rule_setting *removed,
-                     const struct rule_setting *added);
+                     struct hook *hook, const struct rule_setting *listed);
 
 /* Whether a change requires a call of rule_scan_start() now. */
 static inline bool rule_set_needs_scan(const struct rule_set *set) {

@@ -294,6 +294,7 @@ static bool is_cut_off(const struct mqtt_link *link, struct alert_key key) {
 static void offer_cover(struct mqtt_link *link) {
     struct hook *hook = link->set->config.hook;
 
+    hook->broker = NULL;
     if (link->set->settings->exec == NULL ||
         (hook->omitted_classes >> NOTIFY_FAILURE & 1) == 0) {
         hook->broker = link;
@@ -318,9 +319,9 @@ bool mqtt_link_open(struct mqtt_link **link, struct source_set *set) {
     return open_session(*link) && open_client(*link);
 }
 
-void mqtt_link_attach(const struct mqtt_link *link,
-                      struct mqtt_target *target) {
+void mqtt_link_attach(struct mqtt_link *link, struct mqtt_target *target) {
     if (link != NULL) {
+        offer_cover(link); /* a reload may have changed the targets */
         target->recorder = link->session.client_id;
         target->client = link->client;
     }

@@ -357,7 +357,7 @@ extern const char *const mqtt_skip_names[MQTT_SKIP_COUNT];
 bool mqtt_link_open(struct mqtt_link **link, struct source_set *set);
 struct mqtt_target;
 /* Lets the target publish through this connection. Accepts a NULL link. */
-void mqtt_link_attach(const struct mqtt_link *link, struct mqtt_target *target);
+void mqtt_link_attach(struct mqtt_link *link, struct mqtt_target *target);
 /* Once a second: reports a lost broker. Accepts NULL. */
 void mqtt_link_tick(struct mqtt_link *link);
 /* After the last sync: acknowledges and disconnects. Accepts NULL. */

@@ -290,7 +290,7 @@ static void on_commit_work(uv_work_t *work) {
     if (group->syncs_rules) {
         /* A failure must not keep rows from being stored. */
         group->is_queue_unsynced =
-            group->queue_path != NULL && !hook_sync_file(group->queue_path);
+            group->queue_path[0] != '\0' && !hook_sync_file(group->queue_path);
         (void)hook_sync_file(STATE_PATH(RULE_STATE_PATH, group->state));
     }
     stream_writer_commit(&group->batch, group->state);
@@ -351,10 +351,10 @@ static void on_commit_done(uv_work_t *work, int status) {
     struct group_commit *group = work->data;
     struct stream *first = group->batch.streams;
 
-    if (group->is_queue_unsynced) {
-        group->is_queue_unsynced = false;
+    if (group->is_queue_unsynced && group->hook->queue != NULL) {
         group->hook->on_queue_unsynced(group->hook->queue_context);
     }
+    group->is_queue_unsynced = false;
     (void)status;
     for (struct stream *stream = first; stream != NULL;
          stream = stream->turn.next_in_batch) {
@@ -447,10 +447,12 @@ static void start_commit(struct group_commit *group) {
 
     if (group->hook->rules != NULL) {
         struct rule_state *rules = &group->hook->rules->state;
+        const char *path;
 
         rule_state_flush(rules);
+        path = group->hook->queue_path;
         group->syncs_rules = rules->needs_sync;
-        group->queue_path = group->hook->queue_path;
+        (void)state_path(group->queue_path, "%s", path != NULL ? path : "");
         rules->needs_sync = false;
     }
     batch->streams = NULL;

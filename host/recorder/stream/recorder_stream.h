@@ -417,8 +417,9 @@ struct group_commit {
     uv_work_t commit_work;
     struct commit_batch batch;
     bool is_committing;
-    bool syncs_rules;       /* the running commit does */
-    const char *queue_path; /* of their notifications; or NULL */
+    bool syncs_rules; /* the running commit does */
+    /* Of their notifications, or empty. A reload frees the original. */
+    char queue_path[STATE_PATH_SIZE];
     bool is_queue_unsynced;
 
     uv_work_t compression; /* its data is the stream, or NULL */

@@ -49,7 +49,8 @@ int series_index_add(struct series_index *index, struct series_budget *budget,
     }
     *numbers = found = index->numbers.items;
     added = find_series(index, row, found);
-    if (budget != NULL && added > budget->max - budget->count) {
+    if (budget != NULL && added != 0 &&
+        (uint64_t)budget->count + added > budget->max) {
         return fault_set(fault, QRES_E_LIMIT,
                          "reached the limit of %u series; remove tags whose "
                          "values keep changing, or raise max-series",
