@@ -91,7 +91,7 @@ def time_reloads(build: Path, rules: str, label: str) -> Iterator[Row]:
     }
     with recorder(build, rules) as (server, config):
         server.request("POST", "/write?db=bench", body.encode())
-        server.settle()
+        time.sleep(5)  # the scans of the start
         for change, settings in changes.items():
             delay_s, spent_s = time_reload(server, config, settings)
             task = f"Reload, four rules on {label}, {change}"

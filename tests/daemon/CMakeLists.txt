@@ -53,6 +53,8 @@ recorder_tests(heavy sources retention size_limit wrong_clock)
 recorder_tests(extended configuration hours command_line device_input predictive
   shared_log wear)
 recorder_test(durability GROUP slow ARGS 12)
+recorder_test(limits GROUP extended)
+long_recorder_test(limits storage-model test_limits.py 1)
 recorder_test(uplinks GROUP peers)
 recorder_test(uplink_times GROUP main)
 recorder_test(uplink_journal GROUP peers ARGS 6)

@@ -146,14 +146,14 @@ class Node(Recorder):
 
     def restartable(self) -> tuple[str, str]:
         """The options of a recorder that `reload_by_restart` can be used on."""
-        (self.folder / "fixed.ini").write_text("max-streams = 5000\n")
+        (self.folder / "fixed.ini").write_text("max-body = 9000000\n")
         return "--config", "fixed.ini"
 
     def reload_by_restart(self, process: Process) -> None:
         """Changes a key that a running recorder cannot apply, and sends SIGHUP."""
         path = self.folder / "fixed.ini"
         (self.folder / "fixed.new").write_text(
-            f"max-streams = {int(path.read_text().split()[-1]) + 1}\n")
+            f"max-body = {int(path.read_text().split()[-1]) + 1}\n")
         (self.folder / "fixed.new").replace(path)
         process.send_signal(signal.SIGHUP)
 

@@ -224,7 +224,8 @@ def restored_streams_leave_the_limits_free(node: Node) -> None:
     assert [one["name"] for one in status["streams"]] == ["room"]
     assert (status["limits"]["streams"], status["limits"]["series"]) == (0, 0)
     site.put(rows("hall", "ab", [NOON]))
-    assert "max-streams" in site.write(rows("room", "a", [NOON + 10])).text
+    assert "max-streams" in site.write(rows("attic", "a", [NOON + 10])).text
+    site.put(rows("room", "a", [NOON + 10]))
 
 
 def stream_of_another_recorder_is_left_to_it(node: Node) -> None:

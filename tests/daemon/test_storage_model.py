@@ -430,6 +430,23 @@ class World:
         self.server.stop()
         self.start()
 
+    def reload_at_the_limits(self):
+        """One series takes the only place, and all stored ones remain writable."""
+        self.write_points()()
+        self.random.choice((self.kill, self.server.stop))()
+        self.start("--max-series", "1", "--max-streams", "1")
+        for (database, policy, name), rows in list(self.model.streams.items()):
+            if name == "t" or not rows:
+                continue
+            key = self.random.choice(sorted(rows))
+            point = key, {min(rows[key]): self.random.randrange(1000)}
+            self.write((database, policy, name), [point])()
+            logged = len(self.node.log)
+            self.server.process.send_signal(signal.SIGHUP)
+            self.node.wait_for_log("recording to", logged)
+            assert "dropped=2" in self.server.write("junk v=1\ns,id=junk v=1").text
+        self.restart()
+
     def change_after_kill(self):
         self.kill()
         action = self.random.choice(
@@ -584,6 +601,7 @@ class World:
             self.compact,
             self.change_during_compaction,
             self.kill_compaction,
+            self.reload_at_the_limits,
             self.restart,
             self.change_after_kill,
             self.import_beyond_the_size_limit,

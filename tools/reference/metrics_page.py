@@ -195,7 +195,7 @@ up scraping and alerts, see
 ## Metrics
 
 `GET /metrics` serves these metrics. Counters restart at zero when the recorder starts
-or reloads its configuration. A series is omitted until it has a value. Metrics with the
+again, which some reloads cause; those of notifications at every reload. A series is omitted until it has a value. Metrics with the
 label `swarm` require `join`, and those for privacy and secure aggregation require
 `privacy` and `masked` respectively. Those for submissions require a vector swarm.
 The counters `qres_uplink_*` are kept in the journal and continue after a restart.

@@ -291,7 +291,8 @@ const struct setting_key setting_keys[] = {
      OF(max_series), .initial = "100000",
      .help = "limit on the active series of all streams, each one field of "
              "one set of tags",
-     .details = "Rows that would exceed it are rejected."},
+     .details = "Rows that would exceed it are rejected, unless their "
+                "series are [established](limits.md#series-and-streams)."},
     {"anomaly-sensitivity", "S", TOPIC_GENERAL, 10, TEXT("number or `off`"),
      OF(anomaly_sensitivity), .check = setting_check_sensitivity,
      .initial = "1",

@@ -77,11 +77,11 @@ static void adopt_setting(struct rule *rule, const struct rule_setting *setting,
 
 /*
  * Retires the series of removed rules, and those that new quotes around a *
- * exclude. Returns whether there were any.
+ * exclude. Returns whether there were any of the latter.
  */
 static bool retire_series(struct rule_set *set,
                           const struct rule_change *change) {
-    bool has_retired = false;
+    bool is_narrowed = false;
 
     for (size_t i = 0; i < set->state.series.count; i++) {
         struct rule_series *series = &set->state.series.items[i];
@@ -98,28 +98,37 @@ static bool retire_series(struct rule_set *set,
              rule_was_narrowed(rule,
                                rule_state_subject(&set->state, series)))) {
             rule_series_retire(set, series, "the rule was changed or removed");
-            has_retired = true;
+            is_narrowed |= fate->successor != NULL;
         }
     }
-    return has_retired;
+    return is_narrowed;
 }
 
 static void update_rules(struct rule_set *set,
                          const struct rule_change *change) {
+    bool has_removed = false;
+
     for (size_t i = 0; i < set->rules.count; i++) {
         const struct rule_fate *fate = &change->fates[i];
         struct rule *rule = &set->rules.items[i];
+        struct rule *second = rule->second;
 
-        if (fate->successor != NULL) {
+        if (fate->successor == NULL) {
+            has_removed = true;
+            rule_state_note_removed(&set->state, rule->setting->fingerprint);
+        } else {
             adopt_setting(rule, fate->successor->setting, fate->is_reworded);
         }
-        if (fate->successor != NULL && rule->second != NULL) {
-            adopt_setting(rule->second, rule->setting->second,
-                          fate->is_reworded);
+        if (second != NULL && fate->successor == NULL) {
+            rule_state_note_removed(&set->state, second->setting->fingerprint);
+        } else if (second != NULL) {
+            adopt_setting(second, rule->setting->second, fate->is_reworded);
         }
     }
     if (change->is_different && retire_series(set, change)) {
         rule_state_sweep(&set->state);
+    } else if (has_removed) {
+        rule_state_sweep_removed(&set->state);
     }
 }
 

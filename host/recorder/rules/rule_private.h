@@ -44,6 +44,10 @@ void rule_state_touch(struct rule_state *state, struct rule_series *series);
 void rule_state_note_running(struct rule_state *state);
 /* Removes the series without a rule, and rewrites the file. */
 void rule_state_sweep(struct rule_state *state);
+/* The next flush saves that all series of a rule are gone. */
+void rule_state_note_removed(struct rule_state *state, uint64_t fingerprint);
+/* As rule_state_sweep(), but faster, if that covers all retired series. */
+void rule_state_sweep_removed(struct rule_state *state);
 
 /* Adds the valid records of a text from state_file_read(), which it splits. */
 void rule_state_parse(struct rule_state *state, const struct qres_buffer *text);

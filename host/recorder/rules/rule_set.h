@@ -150,6 +150,7 @@ struct rule_state {
     struct u32_array changed;
     struct qres_buffer records; /* to append */
     uint64_t size;              /* of the file */
+    size_t removed_count;       /* `removed` records since the last rewrite */
     uint64_t compacted_size;
     int64_t listening_s;  /* the end of the last downtime */
     int64_t downtime_s;   /* its length */

@@ -16,8 +16,9 @@
 #include "state_file.h"
 #include "wall_clock.h"
 
-#define COMPACTION_SIZE 262144
-#define TIME_MAX_MS     (1000 * ALERT_TIME_MAX_S)
+#define COMPACTION_SIZE    262144
+#define TIME_MAX_MS        (1000 * ALERT_TIME_MAX_S)
+#define REMOVED_RECORD_MAX 16 /* each costs a reader one pass over all series */
 
 /* ---- series ------------------------------------------------------------- */
 
@@ -84,26 +85,59 @@ void rule_state_touch(struct rule_state *state, struct rule_series *series) {
     }
 }
 
-void rule_state_sweep(struct rule_state *state) {
+/* Removes the series of one fingerprint or, with NULL, those without a rule. */
+static void remove_series(struct rule_state *state, const uint64_t *removed) {
     struct name_table kept = {0};
 
+    state->changed.count = state->paired_count = 0;
     for (uint32_t i = 0; i < state->series.count; i++) {
-        state->series.items[i].is_changed = false;
-        if ((state->series.items[i].rule != NULL ||
-             state->series.items[i].is_foreign) &&
-            name_table_add(&kept, name_table_at(&state->subjects, i)) !=
-                NAME_NONE) {
-            state->series.items[kept.count - 1] = state->series.items[i];
-        } else {
-            free(state->series.items[i].late);
-            rule_gate_free(state, &state->series.items[i]);
+        struct rule_series *series = &state->series.items[i];
+        const bool was_changed = series->is_changed;
+        const bool is_kept =
+            removed != NULL
+                ? rule_state_subject(state, series).fingerprint != *removed
+                : series->rule != NULL || series->is_foreign;
+
+        if (!is_kept || name_table_add(&kept, name_table_at(&state->subjects,
+                                                            i)) == NAME_NONE) {
+            free(series->late);
+            rule_gate_free(state, series);
+            continue;
+        }
+        series->is_changed = false;
+        state->series.items[kept.count - 1] = *series;
+        if (was_changed) {
+            rule_state_touch(state, &state->series.items[kept.count - 1]);
         }
     }
     name_table_free(&state->subjects);
     state->subjects = kept;
     state->series.count = kept.count;
-    state->changed.count = state->paired_count = 0;
+}
+
+void rule_state_sweep(struct rule_state *state) {
+    remove_series(state, NULL);
+    for (size_t i = 0; i < state->changed.count; i++) {
+        state->series.items[state->changed.items[i]].is_changed = false;
+    }
+    state->changed.count = 0;
     rule_state_rewrite(state);
+}
+
+void rule_state_note_removed(struct rule_state *state, uint64_t fingerprint) {
+    state->removed_count++;
+    state->needs_rewrite |=
+        state_file_print(&state->records, "removed\t%" PRIu64 "\n",
+                         fingerprint) != QRES_OK;
+}
+
+void rule_state_sweep_removed(struct rule_state *state) {
+    if (state->removed_count > REMOVED_RECORD_MAX || state->needs_rewrite) {
+        rule_state_sweep(state);
+    } else {
+        remove_series(state, NULL);
+        rule_state_flush(state);
+    }
 }
 
 /* ---- records ------------------------------------------------------------ */
@@ -397,6 +431,7 @@ void rule_state_parse(struct rule_state *state,
     while ((line = state_file_line(text, &at)) != NULL && at <= text->size) {
         struct rule_series *series = previous;
         int64_t times_s[3];
+        uint64_t fingerprint;
         char *fields[2];
 
         previous = NULL;
@@ -419,6 +454,10 @@ void rule_state_parse(struct rule_state *state,
             state->listening_s = times_s[0];
             state->saved_s = times_s[1];
             state->downtime_s = times_s[2];
+        } else if (strcmp(line, "removed") == 0 &&
+                   scalar_read_unsigned(qres_cell_of(fields[1]),
+                                        &fingerprint)) {
+            remove_series(state, &fingerprint);
         } else if (strcmp(line, "gap") == 0 && series != NULL) {
             if (parse_numbers(fields[1], times_s, 2)) {
                 memcpy(series->gap_s, times_s, sizeof series->gap_s);
@@ -481,7 +520,7 @@ void rule_state_rewrite(struct rule_state *state) {
     }
     /* The notifications that this state calls sent must be durable first. */
     (void)hook_sync_file(state->hook->queue_path);
-    state->records.size = 0;
+    state->records.size = state->removed_count = 0;
     state->needs_rewrite =
         state_file_print(&state->records, "confirmed\n") != QRES_OK;
     rule_state_note_running(state);

@@ -1,7 +1,7 @@
 /*
  * recent_series.c: the tags and fields of the rows that a stream got lately.
  *
- * Module: store/series. Spec: spec/recorder.md 1.3.
+ * Module: store/series. Spec: spec/recorder.md 9.2.
  */
 #include "recent_series.h"
 

@@ -1,7 +1,7 @@
 /*
  * recent_series.h: the tags and fields of the rows that a stream got lately.
  *
- * Module: store/series. Spec: spec/recorder.md 1.3.
+ * Module: store/series. Spec: spec/recorder.md 9.2.
  */
 #ifndef QRES_HOST_RECENT_SERIES_H
 #define QRES_HOST_RECENT_SERIES_H

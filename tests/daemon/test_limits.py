@@ -1,0 +1,502 @@
+#!/usr/bin/env python3
+"""test_limits.py: one client goes 20 % beyond a limit, and a sensor loses nothing.
+
+Usage: test_limits.py BUILD [1] [CASE...]. Prints TAP. With 1, it runs the limits that
+are expensive to reach instead of the others.
+"""
+
+import json
+import os
+import re
+import select
+import signal
+import socket
+import subprocess
+import sys
+import threading
+from collections import Counter
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
+from functools import partial
+from typing import NamedTuple
+from urllib.parse import urlencode
+
+from harness import (
+    BUILD,
+    COUNT,
+    DAY_S,
+    INSTANT_SYNC,
+    NOON,
+    ROOT,
+    clock,
+    compile_library,
+    free_ports,
+    main,
+    read_response,
+    run_program,
+    send_request,
+    wait_until,
+)
+from influx_recorder import Influx, column
+from uplink_devices import UPLINKS, devices, lines, simulate
+
+MANUAL = (ROOT / "docs/reference/limits.md").read_text()
+WRITE = "/write?db=home&precision=s"
+
+
+def start(node, *options, **variables):
+    return Influx(node, "--max-rate", "1000000", *options,
+                  preload=compile_library(INSTANT_SYNC), **variables)
+
+
+def form(server, route, **values):
+    return server.ask("POST", f"/api/v1/{route}?{urlencode(values)}").status
+
+
+def get(server, path):
+    return server.ask("GET", path).json()
+
+
+def dropped(response):
+    return int(re.search(r"dropped=(\d+)", response.text)[1])
+
+
+def readings(count, text="k,d=d{} v=1"):
+    return "\n".join(text.format(i) for i in range(count))
+
+
+@contextmanager
+def quiet_sensor(server):
+    """Writes before, during and after the block. Yields the values that it sent."""
+    sent, is_over = [], threading.Event()
+
+    def report():
+        value = len(sent)
+        response = server.write(f"freezer,d=a t={value} {NOON + value}", WRITE)
+        assert response.status == 204, response.text
+        sent.append(str(value))
+
+    def keep_reporting():
+        while not is_over.wait(0.1):
+            report()
+
+    report()
+    with ThreadPoolExecutor(1) as pool:
+        reporting = pool.submit(keep_reporting)
+        try:
+            yield sent
+        finally:
+            is_over.set()
+        reporting.result()
+    report()
+
+
+# ---- ways to exceed a limit: each gets the server, the limit and the amount ---------
+
+
+def many_lines(text, own=0):
+    """`own` places belong to the sensor."""
+
+    def exceed(server, limit, count):
+        response = server.write(readings(count, text), WRITE)
+        assert dropped(response) == count - limit + own, response.text
+
+    return exceed
+
+
+def one_line(make):
+    def exceed(server, limit, count):
+        assert server.write(make(limit), WRITE).status == 204
+        assert server.write(make(count), WRITE).status == 400
+
+    return exceed
+
+
+def refused_request(status, make):
+    def exceed(server, _, count):
+        assert server.ask(*make(count)).status == status
+
+    return exceed
+
+
+def many_requests(ask, refusal, own=0):
+    def exceed(server, limit, count):
+        statuses = [ask(server, i) for i in range(count)]
+        assert set(statuses[: limit - own]) <= {200, 204}, Counter(statuses)
+        assert set(statuses[limit - own :]) == {refusal}, Counter(statuses)
+
+    return exceed
+
+
+def refused_settings(make):
+    """The limit itself is valid, and a reload with more is refused."""
+
+    def exceed(server, limit, count):
+        path = server.node.folder / "fixed.ini"
+        path.write_text(make(limit))
+        done = run_program("qresd", "--http", "0", "--influx", "yes", "--config", path,
+                           "--show")
+        assert done.returncode == 0, done.stderr
+        path.write_text(make(count))
+        server.process.send_signal(signal.SIGHUP)
+        server.process.wait_for_log("previous configuration stays in effect")
+
+    return exceed
+
+
+def repeated(text):
+    return refused_settings(lambda count: readings(count, text) + "\n")
+
+
+def new_fields(server, limit, count):
+    assert server.write("k v=1", WRITE).status == 204
+    many_lines("k v=1,f{}=1")(server, limit, count)
+
+
+def create_continuous_query(server, number):
+    text = (f"CREATE CONTINUOUS QUERY q{number} ON home BEGIN SELECT mean(t) INTO m "
+            "FROM absent GROUP BY time(52w) END")
+    (result,) = server.ask("POST", f"/query?{urlencode({'q': text})}").json()["results"]
+    return 400 if "error" in result else 200
+
+
+def rule_series(server, limit, count):
+    fields = ",".join(f"f{i}=1" for i in range(10))
+    body = readings(count // 30, "k,d=d{} " + fields)
+    assert server.write(body, WRITE).status == 204
+    rules = get(server, "/api/v1/alerts")["rules"]
+    assert sum(rule["series"] for rule in rules) == limit, rules
+
+
+def active_alerts(server, limit, count):
+    assert server.write(readings(count, "k,d=d{} v=9"), WRITE).status == 204
+    wait_until(lambda: "limit:alerts" in get(server, "/health").get("unprotected", ()))
+    assert count_alerts(server, is_active=True) <= limit
+
+
+def past_alerts(server, limit, count):
+    for value in 9, 1:
+        assert server.write(readings(count, f"k,d=d{{}} v={value}")).status == 204
+    assert count_alerts(server, is_active=False) == limit
+
+
+def count_alerts(server, is_active):
+    alerts = get(server, "/api/v1/alerts")["alerts"]
+    return sum(each["kind"] == "rule" and (each["end_ms"] is None) == is_active
+               for each in alerts)
+
+
+def waiting_notifications(server, _, count):
+    """Each series leaves an earlier state, or without a recovery its latest one."""
+    for value in (9, 1) if count < 25000 else (9,):
+        assert server.write(readings(count, f"k,d=d{{}} v={value}")).status == 204
+    wait_until(lambda: re.search(r"^qres_notifications_dropped\S* [1-9]",
+                                 server.ask("GET", "/metrics").text, re.MULTILINE))
+
+
+def named_devices(server, limit, count):
+    line = 'W,domain=sensor,entity_id=e{0} value=1,friendly_name_str="Lamp {0}"'
+    assert server.write(readings(count, line), WRITE).status == 204
+    asked = "".join(f"W\tvalue{{domain=sensor,entity_id=e{i}}}\n"
+                    for i in (limit - 10, count - 1))
+    names = server.ask("POST", "/api/v1/names", asked).json()["names"]
+    assert [each["device"] for each in names] == [f"Lamp {limit - 10}", f"E{count - 1}"]
+
+
+def uplink_devices(server, limit, count):
+    frames = [frame for i in range(count) for frame in simulate(30, f"d{i}")]
+    server.ask("POST", "/api/v1/streams/x/samples", lines(frames),
+               {"Content-Type": "text/plain"})
+    wait_until(lambda: "limit:max-devices" in str(get(server, "/health")))
+    assert len(devices(server.node)) == limit
+
+
+def idle_connections(server, _, count):
+    with ExitStack() as stack:
+        idle = [stack.enter_context(socket.create_connection(("127.0.0.1", server.port)))
+                for _ in range(count)]
+        wait_until(lambda: select.select(idle[:1], [], [], 0)[0], "a closed connection")
+
+
+def waiting_queries(server, _, count):
+    path = f"/query?{urlencode({'db': 'home', 'q': 'SELECT last(t) FROM freezer'})}"
+    sent = [send_request(server.port, "GET", path) for _ in range(count)]
+    statuses = {read_response(each).status for each in sent}
+    assert 200 in statuses and statuses <= {200, 503}, statuses
+
+
+class Limit(NamedTuple):
+    name: str
+    stated: str  # its words in the manual
+    value: int
+    exceed: Callable
+    options: tuple[str, ...] = ()
+    is_long: bool = False
+
+
+def numbered(count, text):
+    return readings(count, text).replace("\n", ",")
+
+
+HOT = ("--rule", "hot: k:v > 5")
+FAILING = (*HOT, "--exec", "/bin/false")
+LIMITS = (
+    Limit("series", "`max-series`", 100, many_lines("k,d=d{} v=1", own=1),
+          ("--max-series", "100")),
+    Limit("streams", "`max-streams`", 10, many_lines("m{} v=1", own=1),
+          ("--max-streams", "10")),
+    Limit("new_fields", "256 per stream", 256, new_fields, ("--max-series", "2")),
+    Limit("tags", "64, with 4,096 bytes", 64,
+          one_line(lambda n: f"k,{numbered(n, 't{}=a')} v=1")),
+    Limit("tag_bytes", "64, with 4,096 bytes", 4096,
+          one_line(lambda n: f"k,t={'a' * (n - 2)} v=1")),
+    Limit("fields", "Fields of a row | 4,096", 4096,
+          one_line(lambda n: f"k {numbered(n, 'f{}=1')}")),
+    Limit("field_name", "255 bytes", 255, one_line(lambda n: f"k {'f' * n}=1")),
+    Limit("measurement", "240 bytes", 240, one_line(lambda n: f"{'m' * n} v=1")),
+    Limit("row_size", "96 KiB", 96 << 10,
+          one_line(lambda n: f'k v=1,s="{"a" * (n - 16)}"')),
+    Limit("line_size", "256 KiB", 256 << 10,
+          one_line(lambda n: f"k v=1.{'0' * 9}".ljust(n - 1) + "1")),
+    Limit("body", "`max-body`", 100000,
+          refused_request(413, lambda n: ("POST", WRITE, "#" * n)),
+          ("--max-body", "100000")),
+    Limit("url", "8,192 bytes", 8192,
+          refused_request(414, lambda n: ("GET", "/health?a=" + "a" * n))),
+    Limit("parameters", "32 parameters", 32, refused_request(
+        414, lambda n: ("GET", "/health?" + numbered(n, "a{}=1").replace(",", "&")))),
+    Limit("headers", "16,384 bytes", 16384,
+          refused_request(431, lambda n: ("GET", "/health", None, {"A": "a" * n}))),
+    Limit("connections", "320", 320, idle_connections),
+    Limit("queries", "128 requests", 132, waiting_queries),
+    Limit("uplink_devices", "`max-devices`", 5, uplink_devices,
+          ("--post", "x", *UPLINKS, "--max-devices", "x=5")),
+    Limit("configured_rules", "Rules | 1,000", 1000, repeated("rule = r{}: k:v > 1")),
+    Limit("configured_streams", "Streams | 1,000", 1000,
+          repeated("[stream s{}]\npost = yes")),
+    Limit("targets", "14 in all", 14, repeated("webhook = http://127.0.0.1:9/{}")),
+    Limit("forwarding", "Forwarding targets | 8", 8,
+          repeated("forward = http://127.0.0.1:9/{}")),
+    Limit("rule_name", "64 bytes", 64,
+          refused_settings(lambda n: f"rule = {'r' * n}: k:v > 1\n")),
+    Limit("rule_tags", "16 tags", 16,
+          refused_settings(lambda n: f"rule = r: k:v{{{numbered(n, 't{}=a')}}} > 1\n")),
+    Limit("dashboard_rules", "Rules | 200", 200, many_requests(
+        lambda server, i: form(server, "rules", name=f"r{i}", expression="k:v > 1"),
+        409)),
+    Limit("pins", "Pinned charts | 24", 24, many_requests(
+        lambda server, i: form(server, "pins", view=f"v{i}", title="t"), 409)),
+    Limit("past_alerts", "Past alerts | 1,000", 1000, past_alerts, HOT),
+    Limit("names", "Device names | 5,000", 5000, many_requests(
+        lambda server, i: form(server, "devices", stream="k", key=f"d={i}", name="n"),
+        409), is_long=True),
+    Limit("databases", "4,096", 4096, many_requests(
+        lambda server, i: server.write("#", f"/write?db=d{i}").status, 400, own=1),
+        is_long=True),
+    Limit("continuous_queries", "Continuous queries | 1,000", 1000,
+          many_requests(create_continuous_query, 400), is_long=True),
+    Limit("default_series", "100,000", 100000, many_lines("k,d=d{} v=1", own=1),
+          is_long=True),
+    Limit("rule_series", "200,000", 200000, rule_series,
+          tuple(word for i in range(3) for word in ("--rule", f"r{i}: k:f* > 5")),
+          is_long=True),
+    Limit("active_alerts", "Active alerts | 10,000", 10000, active_alerts, HOT, True),
+    Limit("earlier_states", "states of alerts | 10,000", 10000, waiting_notifications,
+          FAILING, True),
+    Limit("queue", "25,000", 25000, waiting_notifications, FAILING, True),
+    Limit("attributes", "20,000 devices", 20000, named_devices, is_long=True),
+)
+
+
+def go_beyond(limit, node):
+    assert limit.stated in MANUAL, "the manual does not state this limit"
+    (node.folder / "fixed.ini").write_text("")
+    server = start(node, "--config", "fixed.ini", *limit.options)
+    with quiet_sensor(server) as sent:
+        limit.exceed(server, limit.value, -(-limit.value * 6 // 5))
+    server.stop()
+    assert column(node, "freezer", "t") == sent
+
+
+# ---- established sensors ------------------------------------------------------------
+
+LOW = ("--max-series", "20", "--max-streams", "5", "--post", "hook", "--key", "hook=d")
+
+
+def flood(server, run):
+    for text in f"junk,id={run}-{{}} v=1", f"junk{run}-{{}} v=1":
+        assert server.write(readings(24, text), WRITE).status == 400
+
+
+def post(server, **row):
+    return server.ask("POST", "/api/v1/streams/hook/samples", json.dumps(row),
+                      {"Content-Type": "application/json"}).status
+
+
+def established_sensors_outlast_a_flood_in_each_run(node):
+    server = start(node, *LOW, *node.restartable())
+    events = "start", "reload", "restart", "kill", "stop", "kill"
+    for run, event in enumerate(events):
+        logged = len(server.process.log)
+        if event == "reload":
+            server.process.send_signal(signal.SIGHUP)
+            node.wait_for_log("recording to", logged)
+        elif event == "restart":
+            node.reload_by_restart(server.process)
+            server.port = int(node.wait_for_log(r"listening on \S+:(\d+)\s", logged)[1])
+        elif event != "start":
+            (node.crash if event == "kill" else node.shut_down)(server.process)
+            server = start(node, *LOW, *node.restartable())
+        if event != "start":
+            flood(server, run)
+            assert server.write("freezer,d=new t=1", WRITE).status == 400
+            assert server.write("freezer,d=a other=1", WRITE).status == 400
+            assert post(server, d="new", t=1) == 400
+        response = server.write(f"freezer,d=a t={run},extra{run}=1", WRITE)
+        assert response.status == 204, (event, response.text)
+        assert post(server, d="a", t=run) == 200, event
+    server.stop()
+    sent = [str(run) for run in range(len(events))]
+    assert column(node, "freezer", "t") == column(node, "hook", "t") == sent
+
+
+def a_series_stays_established_for_a_week(node):
+    """Its arrival counts, whatever its timestamp."""
+    for day, status in (0, 204), (7, 204), (15, 400):
+        server = start(node, *LOW, QRES_CLOCK=clock(NOON + day * DAY_S))
+        if day != 0:
+            flood(server, day)
+        assert server.write(f"meter,d=a v=1 {day}", WRITE).status == status, day
+        server.stop()
+
+
+# ---- the log ------------------------------------------------------------------------
+
+
+def a_log_that_nobody_reads_stops_nothing(node):
+    (port,), (reader, writer) = free_ports(1), os.pipe()
+    words = ("--state", node.state, "--http", str(port), "--influx", "yes", "--rule",
+             "hot: k:v > 5", "--notify", "rules")
+    node.started.append(subprocess.Popen([BUILD / "qresd", *words], stderr=writer))
+    os.close(writer)
+
+    def write(text):
+        return read_response(send_request(port, "POST", "/write", text)).status
+
+    with open(reader, "rb") as log:
+        while b"listening on" not in log.readline():
+            pass
+        count, name = 1000, "d" * 150
+        for value in 9, 1, 9, 1, 9, 1:
+            assert write(readings(count, f"k,d={name}{{}} v={value}")) == 204
+        assert write("freezer t=-18") == 204
+        kept = 0
+        while not (found := re.search(rb"(\d+) log lines were dropped",
+                                      line := log.readline())):
+            assert line.startswith(b"qresd: ") and line.endswith(b"\n"), line
+            kept += b"rule hot" in line
+        assert 6 * count <= kept + int(found[1]) < 6 * count + 10, (kept, found[1])
+        assert write(readings(count, f"k,d={name}{{}} v=9")) == 204
+        node.started[-1].terminate()
+        assert node.started[-1].wait() == 0
+    assert column(node, "freezer", "t") == ["-18"]
+
+
+# ---- reloads and names --------------------------------------------------------------
+
+
+def a_reload_keeps_connections_series_and_pending_rules(node):
+    config, hook = node.folder / "q.ini", "exec = sh -c 'echo $QRES_RULE >>{}' sh\n"
+    slow = "rule = slow: k:v > 5 for 1h\n"
+    config.write_text(f"max-series = 3\n{slow}{hook.format('old')}")
+    server = start(node, "--config", config)
+
+    def reload(text):
+        logged = len(server.process.log)
+        config.write_text(text)
+        server.process.send_signal(signal.SIGHUP)
+        node.wait_for_log("recording to", logged)
+
+    with quiet_sensor(server) as sent:
+        assert dropped(server.write(readings(4, "k,d=d{} v=9"), WRITE)) == 2
+        reload(f"max-series = 4\nrule = hot: k:v > 8\n{slow}{hook.format('new')}")
+        assert server.metric("qres_series") == 3
+        assert dropped(server.write(readings(4, "k,d=d{} v=9"), WRITE)) == 1
+        wait_until((node.folder / "new").exists)
+        reload(f"max-series = 1\n{slow}")
+        assert dropped(server.write(readings(4, "k,d=d{} v=9"), WRITE)) == 1
+        (rule,) = get(server, "/api/v1/alerts")["rules"]
+        assert (rule["name"], rule["pending"]) == ("slow", 4), rule
+    server.stop()
+    assert server.process.log.count("listening on") == 1, server.process.log
+    assert "hot" in (node.folder / "new").read_text()
+    assert column(node, "freezer", "t") == sent
+
+
+def a_removed_rule_ends_once_despite_a_crash(node):
+    config, both = node.folder / "q.ini", "rule = a: k:v > 5\nrule = b: k:v > 6\n"
+    config.write_text(both)
+    server = start(node, "--config", config)
+    assert server.write("k v=9").status == 204
+    config.write_text("rule = b: k:v > 6\n")
+    server.process.send_signal(signal.SIGHUP)
+    node.wait_for_log("(?s)rule a ended.*recording to")
+    node.crash(server.process)
+    server = start(node, "--config", config)
+    (rule,) = get(server, "/api/v1/alerts")["rules"]
+    server.stop()
+    assert rule["firing"] == 1 and "rule a" not in server.process.log, server.process.log
+
+
+def appended_names_survive_a_crash_and_a_torn_write(node):
+    path, server = node.state / "dashboard/settings", start(node)
+    names = {f"d={i}": f"Device {i} ".ljust(100, "x") for i in range(100)}
+
+    def name(key, text):
+        assert form(server, "devices", stream="k", key=key, name=text) == 204
+        names[key] = text
+
+    def listed():
+        found = get(server, "/api/v1/dashboard")["devices"]
+        return {each["key"]: each["name"] for each in found}
+
+    for key, text in names.items():
+        name(key, text)
+    inode = path.stat().st_ino
+    name("d=7", "Renamed")
+    assert path.stat().st_ino == inode and listed() == names
+    node.crash(server.process)
+    with path.open("ab") as file:
+        file.write(b"device\tstream=k\tkey=d=8\tname=Torn\tgroup=\n12ab")
+    assert run_program("qres", "check", "--state", node.state).returncode == 0
+    server = start(node)
+    assert listed() == names
+    for number in range(250):
+        name("d=9", f"Name {number}")
+    server.stop()
+    assert path.read_text().count("key=d=9\t") < 110
+    server = start(node)
+    assert listed() == names
+    server.stop()
+    path.write_text(path.read_text().replace("Name 249", "Name 940"))
+    assert run_program("qres", "check", "--state", node.state).returncode == 1
+
+
+def list_cases():
+    for limit in LIMITS:
+        if limit.is_long == bool(COUNT):
+            case = partial(go_beyond, limit)
+            case.__name__ = f"beyond_{limit.name}"
+            yield case
+    if not COUNT:
+        yield established_sensors_outlast_a_flood_in_each_run
+        yield a_series_stays_established_for_a_week
+        yield a_log_that_nobody_reads_stops_nothing
+        yield a_reload_keeps_connections_series_and_pending_rules
+        yield a_removed_rule_ends_once_despite_a_crash
+        yield appended_names_survive_a_crash_and_a_torn_write
+
+
+if __name__ == "__main__":
+    sys.exit(main(list(list_cases())))
