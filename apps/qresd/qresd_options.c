@@ -290,7 +290,7 @@ static const struct cli_program program_without_settings = {
         ".B SIGHUP\n"
         "Reload the configuration.\n"
         "If it is invalid, the previous configuration stays in effect.\n"
-        "A change that requires a new start is refused while standard input, "
+        "A change that requires a new start is refused while standard input,\n"
         "a FIFO or a serial port is being read.\n"
         "Postponed while buffered rows cannot be written.\n"
         ".TP\n"

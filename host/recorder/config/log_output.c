@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -17,7 +18,7 @@
 #define BACKLOG_SIZE      ((size_t)1 << 20)
 #define DRAIN_PATIENCE_MS 1000
 
-/* The lock of stderr guards it. */
+static pthread_mutex_t log_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct {
     char text[BACKLOG_SIZE];
     size_t start;
@@ -89,7 +90,7 @@ static void flush_backlog(int patience_ms) {
 void log_output_put(const char *line, size_t size) {
     int error = errno;
 
-    flockfile(stderr);
+    (void)pthread_mutex_lock(&log_lock);
     flush_backlog(0);
     if (log_backlog.dropped_count != 0 ||
         size > BACKLOG_SIZE - log_backlog.end) {
@@ -99,18 +100,18 @@ void log_output_put(const char *line, size_t size) {
         log_backlog.end += size;
         write_backlog(0);
     }
-    funlockfile(stderr);
+    (void)pthread_mutex_unlock(&log_lock);
     errno = error;
 }
 
 void log_output_tick(void) {
-    flockfile(stderr);
+    (void)pthread_mutex_lock(&log_lock);
     flush_backlog(0);
-    funlockfile(stderr);
+    (void)pthread_mutex_unlock(&log_lock);
 }
 
 void log_output_drain(void) {
-    flockfile(stderr);
+    (void)pthread_mutex_lock(&log_lock);
     flush_backlog(DRAIN_PATIENCE_MS);
-    funlockfile(stderr);
+    (void)pthread_mutex_unlock(&log_lock);
 }

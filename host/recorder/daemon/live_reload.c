@@ -65,6 +65,7 @@ static void apply_live_keys(struct recorder *recorder, struct settings *next) {
     recorder_limit_series(recorder);
     recorder->tending.trim_ticks = 0;
     recorder->check.rules_due_s = 0;
+    recorder->daily_message_day = 0; /* its time may have changed */
     settings_log_retention(&recorder->settings, NULL);
     if (is_complete) {
         self_check_confirm_settings(recorder);
