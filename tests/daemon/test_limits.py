@@ -214,7 +214,8 @@ def uplink_devices(server, limit, count):
 
 def idle_connections(server, _, count):
     with ExitStack() as stack:
-        idle = [stack.enter_context(socket.create_connection(("127.0.0.1", server.port)))
+        address = "127.0.0.1", server.port
+        idle = [stack.enter_context(socket.create_connection(address))
                 for _ in range(count)]
         wait_until(lambda: select.select(idle[:1], [], [], 0)[0], "a closed connection")
 
@@ -446,7 +447,7 @@ def a_removed_rule_ends_once_despite_a_crash(node):
     server = start(node, "--config", config)
     (rule,) = get(server, "/api/v1/alerts")["rules"]
     server.stop()
-    assert rule["firing"] == 1 and "rule a" not in server.process.log, server.process.log
+    assert rule["firing"] == 1 and "rule a" not in node.log, node.log
 
 
 def appended_names_survive_a_crash_and_a_torn_write(node):

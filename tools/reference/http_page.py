@@ -63,8 +63,8 @@ The server implements HTTP/1.1 and ignores offers to upgrade to HTTP/2. A reques
 may be chunked, compressed with gzip, or both. With `Expect: 100-continue`, a wrong token,
 a forbidden write or an excessive `Content-Length` is refused before the client sends the
 body. An HTTP/1.0 request may omit `Host`. Pipelined
-requests are answered in order, and every GET route also accepts HEAD. During a reload that requires a new start,
-new connections wait, and existing ones are closed.
+requests are answered in order, and every GET route also accepts HEAD. During a reload
+that requires a new start, new connections wait, and existing ones are closed.
 [Limits](limits.md#http-server) lists the sizes, rates and timeouts."""  # noqa: E501
 
 

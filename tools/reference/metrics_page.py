@@ -194,8 +194,9 @@ up scraping and alerts, see
 
 ## Metrics
 
-`GET /metrics` serves these metrics. Counters restart at zero when the recorder starts
-again, which some reloads cause; those of notifications at every reload. A series is omitted until it has a value. Metrics with the
+`GET /metrics` serves these metrics. Counters restart at zero when the recorder starts,
+as it does in some reloads. Those of notifications restart at every reload.
+A series is omitted until it has a value. Metrics with the
 label `swarm` require `join`, and those for privacy and secure aggregation require
 `privacy` and `masked` respectively. Those for submissions require a vector swarm.
 The counters `qres_uplink_*` are kept in the journal and continue after a restart.

@@ -331,6 +331,12 @@ static void tick_alerting(struct recorder *recorder, bool is_over,
     heartbeat_tick(recorder, is_over);
 }
 
+static void tick_process(struct recorder *recorder) {
+    heap_release();
+    log_output_tick();
+    process_load_tick(&recorder->status.load);
+}
+
 static void is_second(uv_timer_t *timer) {
     struct recorder *recorder = timer->data;
     bool is_over = recorder->is_ending;
@@ -339,9 +345,7 @@ static void is_second(uv_timer_t *timer) {
     bool is_behind = false;
     bool was_busy = false; /* a slow attempt is not a failed one */
 
-    heap_release();
-    log_output_tick();
-    process_load_tick(&recorder->status.load);
+    tick_process(recorder);
     join_again(recorder);
     if (recorder->status.set != NULL) { /* the tokens are known */
         change_notes_take(recorder->state, web_log_line, recorder->web);
@@ -392,9 +396,7 @@ static void is_second(uv_timer_t *timer) {
     }
     share_forecast(recorder, is_behind || is_over);
     is_done |= gives_up_writing(recorder);
-    if (!is_done) {
-        resume_reload(recorder);
-    }
+    resume_reload(recorder);
     is_done &= recorder->next == NULL;
     if (!tick_forwarders(recorder, is_done) || !is_done) {
         /* What is left need not wait for a second; a slow disk has its time. */

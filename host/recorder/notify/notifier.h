@@ -117,7 +117,7 @@ bool notifier_has_reported(struct notifier *notifier,
 void notifier_reroute(struct notifier *notifier);
 /* After a start: sends an `unprotected` alert to the targets that lack it. */
 void notifier_announce(struct notifier *notifier, const struct alert *alert);
-/* For a reload: starts no more attempts, and gives the running ones a second. */
+/* For a reload: starts no more attempts, and gives running ones a second. */
 void notifier_pause(struct notifier *notifier);
 /* After that: whether notifier_reset() may follow. */
 bool notifier_is_paused(const struct notifier *notifier);
