@@ -18,6 +18,7 @@ from ingest_servers import Qres
 HEADER = ["Task", "Measured", "Result", "Target"]
 RATIO_MAX = 13
 DELAY_MAX_S = 0.2
+SCAN_S = 5  # in which a new rule reads the stored values
 DEVICES, FIELDS = 10000, 10
 RULES = "".join(f"rule = r{i}: k:f{i} > 50\n" for i in range(4))
 WIDE_RULES = "".join(f"rule = r{i}: k:f* > {50 + i}\n" for i in range(4))
@@ -68,17 +69,24 @@ def compare(
 
 
 def time_reload(server: Qres, config: Path, settings: str) -> tuple[float, float]:
-    """Returns the longest response and the CPU time."""
+    """Returns the longest response, and the CPU time until the reload is logged."""
     starts = server.log.read_text().count("recording to")
     config.write_text("max-rate = 1000000\n" + settings)
-    before, longest_s, is_done = cpu_s(server), 0.0, False
-    os.kill(server.pid, signal.SIGHUP)
-    while not is_done:
-        is_done = server.log.read_text().count("recording to") > starts
+    before, longest_s = cpu_s(server), 0.0
+
+    def write() -> None:
+        nonlocal longest_s
         start = time.monotonic()
         server.request("POST", "/write?db=bench", b"k,d=d0 f0=1")
         longest_s = max(longest_s, time.monotonic() - start)
-    return longest_s, cpu_s(server) - before
+
+    os.kill(server.pid, signal.SIGHUP)
+    while server.log.read_text().count("recording to") == starts:
+        write()
+    spent_s, end = cpu_s(server) - before, time.monotonic() + SCAN_S
+    while time.monotonic() < end:
+        write()
+    return longest_s, spent_s
 
 
 def time_reloads(build: Path, rules: str, label: str) -> Iterator[Row]:
@@ -91,7 +99,7 @@ def time_reloads(build: Path, rules: str, label: str) -> Iterator[Row]:
     }
     with recorder(build, rules) as (server, config):
         server.request("POST", "/write?db=bench", body.encode())
-        time.sleep(5)  # the scans of the start
+        time.sleep(SCAN_S)
         for change, settings in changes.items():
             delay_s, spent_s = time_reload(server, config, settings)
             task = f"Reload, four rules on {label}, {change}"

@@ -436,11 +436,11 @@ def a_reload_keeps_connections_series_and_pending_rules(node):
 
 
 def a_removed_rule_ends_once_despite_a_crash(node):
-    config, both = node.folder / "q.ini", "rule = a: k:v > 5\nrule = b: k:v > 6\n"
-    config.write_text(both)
+    config, kept = node.folder / "q.ini", "rule = b: k:v > 6 and k:v < 50\n"
+    config.write_text(f"rule = a: k:v > 5 and k:v < 99\n{kept}")
     server = start(node, "--config", config)
     assert server.write("k v=9").status == 204
-    config.write_text("rule = b: k:v > 6\n")
+    config.write_text(kept)
     server.process.send_signal(signal.SIGHUP)
     node.wait_for_log("(?s)rule a ended.*recording to")
     node.crash(server.process)
