@@ -2,7 +2,7 @@
  * fuzz_dates.c: any lines as dates whose order of fields is not evident.
  *
  * Tests: fuzz of text/time and protocol/lines. A stream reads each valid date
- * in an order in which it exists, and the two date parsers agree.
+ * in an order in which it exists, or refuses it, and the two parsers agree.
  */
 #include <string.h>
 
@@ -30,8 +30,8 @@ static void check_order(struct qres_cell cell,
     (void)qres_moment_read_cell(format, cell, &moment);
 }
 
-static void check_cell(struct stream_dates *dates, struct qres_cell cell,
-                       const struct date_context *context) {
+static void check_cell(struct stream_dialect *dialect, struct qres_cell cell) {
+    uint8_t chosen;
     struct qres_short_date date;
     struct qres_moment moment;
     bool is_valid = false;
@@ -46,21 +46,23 @@ static void check_cell(struct stream_dates *dates, struct qres_cell cell,
         check_order(cell, &date, order);
         is_valid = is_valid || qres_date_days(&date, order, &days);
     }
-    (void)stream_dates_add(dates, &date, cell, context);
-    FUZZ_REQUIRE(!is_valid || qres_date_days(&date, dates->order, &days));
+    if (stream_dialect_order(dialect, cell, NOW_S, &chosen) && is_valid) {
+        FUZZ_REQUIRE(qres_date_days(&date, chosen, &days));
+    }
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-    struct stream_dates dates = {0};
+    struct stream_dialect dialect = {0};
 
+    FUZZ_REQUIRE(stream_dialect_survey_named(&dialect, qres_cell_of("\n"),
+                                             (struct qres_cell){data, size}) ==
+                 QRES_OK);
     for (size_t at = 0; at < size;) {
         const uint8_t *end = memchr(data + at, '\n', size - at);
         size_t length = end != NULL ? (size_t)(end - data) - at : size - at;
         uint8_t *copy = fuzz_copy(data + at, length);
-        const struct date_context context = {.ahead = {data + at, size - at},
-                                             .now_s = NOW_S};
 
-        check_cell(&dates, (struct qres_cell){copy, length}, &context);
+        check_cell(&dialect, (struct qres_cell){copy, length});
         free(copy);
         at += length + 1;
     }

@@ -87,16 +87,18 @@ static void restart(struct lines *lines, const struct lines *fresh) {
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-    static const struct message_options keyed = {.key = "id,a"};
     struct dice dice = {data, size};
     size_t piece = 1u + dice_u8(&dice);
     size_t rows = 0;
+    struct stream_dialect dialect = {.seeks_time_field = piece % 2 == 0};
+    const struct message_options options = {
+        .key = piece % 11 < 3 ? "id,a" : NULL, .dialect = &dialect};
     const struct lines fresh = {.put = check,
                                 .context = &rows,
                                 .put_series =
                                     piece % 7 != 0 ? check_series : NULL,
                                 .reject = check_reason,
-                                .options = piece % 11 < 3 ? &keyed : NULL,
+                                .options = &options,
                                 .clock = {.now_s = 1767323045},
                                 .preamble = {.is_open = piece % 4 != 0},
                                 .is_part = piece % 14 == 0,

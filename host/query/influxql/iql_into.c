@@ -11,7 +11,11 @@
 
 #include "databases.h"
 #include "row_delivery.h"
+#include "series_store.h"
+#include "state_file.h"
 #include "store_row.h"
+#include "stream_catalog.h"
+#include "stream_delete.h"
 
 /* ---- databases and policies --------------------------------------------- */
 
@@ -54,51 +58,7 @@ void iql_complete_place(struct iql_query *query,
     }
 }
 
-/* NOLINTBEGIN(misc-no-recursion): bounded by IQL_SUBQUERY_MAX */
-
-static bool reads_other_place(struct iql_query *query,
-                              const struct database_catalog *catalog,
-                              const struct iql_source *source,
-                              const struct iql_source *target,
-                              const char *database) {
-    for (; source != NULL; source = source->next) {
-        const struct iql_source place =
-            with_defaults(query, catalog, *source, database);
-
-        if (source->subquery != NULL
-                ? reads_other_place(query, catalog, source->subquery->sources,
-                                    target, database)
-                : (strcmp(place.database, target->database) != 0 ||
-                   strcmp(place.policy, target->policy) != 0) &&
-                      (target->measurement == NULL ||
-                       iql_selects(query, source->measurement,
-                                   target->measurement->name))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* NOLINTEND(misc-no-recursion) */
-
-void iql_check_overwrite(struct iql_query *query,
-                         const struct database_catalog *catalog,
-                         const struct iql_statement *statement,
-                         const char *database) {
-    const struct iql_source target =
-        with_defaults(query, catalog, *statement->target, database);
-
-    if (!catalog->is_separate &&
-        reads_other_place(query, catalog, statement->sources, &target,
-                          database)) {
-        iql_fail(query, "INTO would overwrite its source, because all "
-                        "databases and policies of this state directory share "
-                        "their rows; set separate-databases = yes, or use "
-                        "another measurement name");
-    }
-}
-
-/* Where there are no separate databases, the result is a shared stream. */
+/* Where there are no databases, the result is a shared stream. */
 static void resolve_into_target(struct iql_query *query,
                                 struct iql_statement *statement) {
     const char *database = iql_catalog_database(query, statement);
@@ -112,8 +72,7 @@ static void resolve_into_target(struct iql_query *query,
         for (size_t i = 0; i < catalog->databases.count; i++) {
             has_database |= !catalog->databases.items[i].is_dropped;
         }
-        iql_check_overwrite(query, catalog, statement, database);
-        if (catalog->is_separate && has_database) {
+        if (has_database) {
             iql_complete_place(query, catalog, target, database);
         } else {
             target->database = target->policy = "";
@@ -127,14 +86,19 @@ static void resolve_into_target(struct iql_query *query,
 struct into_stage {
     struct row_sink sink;
     const struct iql_plan *plan;
+    struct qres_cell source;      /* its measurement */
     struct qres_cell measurement; /* of the target */
+    bool is_continuous;
     struct qres_buffer key;
     bool has_rows; /* with that key */
     uint64_t series_count;
     uint64_t row_count;
     int64_t last_ns; /* in this series of the source; or INT64_MIN */
     bool has_equal_times;
+    /* The last row waits, with its builder, until the next one is known. */
     struct series_builder builder;
+    struct series_builder last_builder;
+    struct series_row last;
     struct row_delivery delivery;
 };
 
@@ -198,6 +162,47 @@ static void build_into_row(struct into_stage *into,
     }
 }
 
+static int deliver_last_row(struct into_stage *into, struct fault *fault) {
+    return into->row_count != 0 && fault->result == QRES_OK
+               ? row_delivery_put(&into->delivery, &into->last, fault)
+               : fault->result;
+}
+
+/* Whether the rows are aggregates, or a copy of summaries such as a rename. */
+static bool stores_summaries(const struct into_stage *into) {
+    const struct iql_plan *plan = into->plan;
+    struct name_table sources = {0};
+    bool is_aggregate = iql_call_count(plan) != 0 || plan->has_subquery;
+    bool is_summary = true;
+
+    iql_catalog_streams(plan->query, plan->statement, into->source, &sources);
+    for (uint32_t i = 0; i < sources.count; i++) {
+        const char *stream = (const char *)name_table_at(&sources, i).text;
+
+        is_summary &= strcmp(stream, into->delivery.stream) != 0 &&
+                      (is_aggregate ||
+                       platform_exists(STATE_PATH(
+                           SUMMARY_MARK_PATH, into->delivery.state, stream)));
+    }
+    name_table_free(&sources);
+    return is_summary;
+}
+
+/* Filling a gap in a sensor's stream must not make it outlast all others. */
+static int mark_summaries(const struct into_stage *into, struct fault *fault) {
+    const char *state = into->delivery.state;
+    const char *stream = into->delivery.stream;
+    const char *path = STATE_PATH(SUMMARY_MARK_PATH, state, stream);
+    struct dropped_probe probe = {0};
+    bool is_marked =
+        !platform_exists(path) && stores_summaries(into) &&
+        (into->is_continuous || !series_store_exists(state, stream) ||
+         stream_is_dropped(&probe, state, stream));
+
+    series_log_free(&probe.log);
+    return is_marked ? state_file_mark(path, fault) : QRES_OK;
+}
+
 static int put_into_row(struct row_sink *sink, int64_t time_ns,
                         const struct series_value *values) {
     struct into_stage *into = (struct into_stage *)sink;
@@ -207,6 +212,7 @@ static int put_into_row(struct row_sink *sink, int64_t time_ns,
     struct series_row row = {.time_ns = time_ns + (time_ns == INT64_MIN),
                              .has_own_time = true,
                              .is_point = true};
+    struct series_builder spare = into->last_builder;
 
     into->has_rows = true;
     build_into_row(into, values);
@@ -217,19 +223,29 @@ static int put_into_row(struct row_sink *sink, int64_t time_ns,
         return fault->result;
     }
     RETURN_IF_ERROR(series_builder_finish(&into->builder, &row, fault));
-    into->has_equal_times |= row.time_ns == into->last_ns;
+    /* Copied rows of one series and time must not replace each other. */
+    if (row.time_ns == into->last_ns && iql_call_count(into->plan) == 0 &&
+        !into->plan->has_subquery) {
+        into->has_equal_times = true;
+        into->last.is_point = row.is_point = row.key.size == 0;
+    }
+    RETURN_IF_ERROR(deliver_last_row(into, fault));
+    into->last = row;
     into->last_ns = row.time_ns;
+    into->last_builder = into->builder;
+    into->builder = spare;
     if (into->row_count++ == 0) {
         RETURN_IF_ERROR(database_stream_for_write(
             into->delivery.state, statement->target->database,
             statement->target->policy, into->measurement, into->delivery.stream,
             fault));
+        RETURN_IF_ERROR(mark_summaries(into, fault));
     }
-    return row_delivery_put(&into->delivery, &row, fault);
+    return QRES_OK;
 }
 
 static uint64_t store_measurement(const struct iql_plan *plan,
-                                  struct qres_cell name) {
+                                  struct qres_cell name, bool is_continuous) {
     const struct iql_node *target = plan->statement->target->measurement;
     const struct iql_limit series = plan->statement->series;
     struct iql_query *query = plan->query;
@@ -239,21 +255,23 @@ static uint64_t store_measurement(const struct iql_plan *plan,
         .sink = {.select_key = select_into_key, .put_row = put_into_row},
         .plan = plan,
         .last_ns = INT64_MIN,
+        .source = name,
+        .is_continuous = is_continuous,
         .measurement = target != NULL ? target->name : name,
         .delivery.state = query->request->state};
 
     iql_select_rows(plan, name, &into.sink,
                     series.count != 0 || series.offset != 0);
-    /* Table rows, arrival times and untagged rows of release 0.4 can repeat. */
-    if (is_source_intact(query) && into.has_equal_times &&
-        iql_call_count(plan) == 0 && !plan->has_subquery) {
+    if (is_source_intact(query) && into.has_equal_times) {
         iql_warn(query,
-                 "%.*s has rows with equal tags and time; the copy keeps only "
-                 "the last value of each field",
+                 "%.*s has rows with equal tags and time; the copy merges "
+                 "those that have no tags or no differing values",
                  IQL_SHOWN(name));
     }
+    (void)deliver_last_row(&into, &query->control.fault);
     (void)row_delivery_close(&into.delivery, &query->control.fault);
     series_builder_free(&into.builder);
+    series_builder_free(&into.last_builder);
     qres_buffer_free(&into.key);
     iql_release(query, mark);
     query->point_count = point_count;
@@ -261,7 +279,7 @@ static uint64_t store_measurement(const struct iql_plan *plan,
 }
 
 uint64_t iql_store_result(struct iql_query *query,
-                          struct iql_statement *statement) {
+                          struct iql_statement *statement, bool is_continuous) {
     const struct iql_node *target = statement->target->measurement;
     const struct iql_block *mark = query->blocks;
     struct iql_plan *plan;
@@ -281,7 +299,8 @@ uint64_t iql_store_result(struct iql_query *query,
     for (uint32_t i = 0; plan != NULL && is_source_intact(query) &&
                          i < plan->measurements.count;
          i++) {
-        count += store_measurement(plan, name_table_at(&plan->measurements, i));
+        count += store_measurement(plan, name_table_at(&plan->measurements, i),
+                                   is_continuous);
     }
     iql_release(query, mark);
     return count;
@@ -304,7 +323,7 @@ void iql_select_into(struct iql_query *query, struct iql_statement *statement,
     static const struct iql_node column = {
         .alias = {(const uint8_t *)"written", sizeof "written" - 1}};
     const struct series_value count =
-        value_of_integer((int64_t)iql_store_result(query, statement));
+        value_of_integer((int64_t)iql_store_result(query, statement, false));
     /* The output keeps its table until the end of the statement. */
     struct iql_plan *plan = iql_allocate(query, sizeof *plan, NULL);
     struct iql_statement *plain = iql_make_statement(query);

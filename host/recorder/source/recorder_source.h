@@ -32,45 +32,25 @@ struct uplink_receiver;
 struct source;
 struct source_set;
 
-struct database_writer {
-    struct stream_owner name;
-    bool is_separate; /* otherwise its rows go to shared streams */
-};
-
 /* Zeroed is empty. */
 struct database_routes {
     struct database_catalog catalog;
     int file; /* of the catalog; while it is open, its inode is not reused */
     bool has_file;
     bool is_loaded;
-    bool must_separate;                    /* this could not be recorded yet */
-    ARRAY(struct database_writer) writers; /* from writer 1 on */
-    struct name_table keys;                /* a writer and a measurement */
-    struct u32_array sources;              /* numbered like the keys */
+    ARRAY(struct stream_owner) writers; /* from writer 1 on */
+    struct name_table keys;             /* a writer and a measurement */
+    struct u32_array sources;           /* numbered like the keys */
 };
 
-/* Who wrote the series of a stream in a single namespace. Zeroed is empty. */
-struct series_writers {
-    struct u32_array writers; /* by series */
-    uint64_t generation;      /* of the stream's numbering */
-    bool has_warned;
-};
-
-/*
- * Records whether the databases are separate. Call it before anything else is
- * written to a new state directory.
- */
-void database_routes_open(struct database_routes *routes, const char *state,
-                          bool should_separate);
+/* Stores the catalog if the state directory has no current one. */
+void database_routes_open(struct database_routes *routes, const char *state);
 /* Logs the configured streams that will take a name over from a database. */
 void database_routes_warn(const struct source_set *set);
 /* Finds the writer of a request. Returns as database_begin_write(). */
 int database_routes_select(struct database_routes *routes, const char *database,
                            const char *policy, uint32_t *writer,
                            struct fault *fault);
-/* Warns if another writer wrote one of the series of the stream's last row. */
-void database_routes_note_row(struct source *source, uint32_t writer,
-                              size_t field_count);
 void database_routes_free(struct database_routes *routes);
 
 /* ==== Measurement input (measurement_input.c) ============================= */
@@ -114,25 +94,15 @@ void measurement_input_free(struct measurement_input *input);
 /* ==== Repeated times (repeated_times.c) =================================== */
 
 /*
- * Finds rows that would replace a reading of the same time. Tagged rows with
- * equal timestamps merge. That suits a retry or a correction, but a device
- * whose clock has stopped, or a bridge that repeats a cached time, would leave
- * one row of all its readings.
+ * Finds devices whose clock has stopped, and bridges that repeat a cached time.
+ * Their timestamp is stale: it cannot be that of their readings.
  */
-
-enum time_repeat {
-    REPEAT_NONE,     /* the row replaces no other value */
-    REPEAT_REPLACES, /* it does, but the clock seems to run */
-    REPEAT_STALE     /* the time cannot be that of its readings */
-};
 
 /* The last timestamp of a series. */
 struct series_time {
     int64_t time_ns;
-    int64_t arrival_ns; /* of its first row; 0: there is none */
-    uint64_t replaced;  /* a bit for each replaced value, to know retries */
-    uint32_t checksum;  /* of the value that is stored at that time */
-    bool has_advanced;  /* it followed an earlier one */
+    int64_t arrival_ns; /* of its first row */
+    uint64_t values;    /* a bit for each value at that time, to know retries */
     bool is_stale;
 };
 
@@ -145,52 +115,28 @@ struct repeated_times {
 /* ==== Source time (source_time.c) ========================================= */
 
 /*
- * Applies the settings time and time-zone, and checks key. Table rows are
- * stored as text, so queries need the zone too. They find it in
- * STATE/archive/STREAM/time-zone, which has one line. The file repeated-times
- * beside it carries "Repeated times" across a restart.
+ * Applies the settings about time, and checks time and key. source_dialect.c
+ * stores what the rows have decided.
  */
 
 struct source;
-
-#define UNUSED_TIME_SLOT_COUNT   1024
-#define UNUSED_TIME_WARNING_SIZE 400
-
-/* The last value of a field of one device. */
-struct unused_time_slot {
-    uint32_t id; /* a hash of both */
-    int64_t time_ns;
-    int64_t arrival_s;
-};
-
-/* Timestamps in the fields of rows that have their time of arrival. */
-struct unused_time {
-    ARRAY(struct unused_time_slot) slots;
-    int64_t now_s;
-    uint32_t cell_count;   /* in that second */
-    uint64_t export_count; /* of changes that a live feed would not have */
-    bool has_warned;
-    char warning[UNUSED_TIME_WARNING_SIZE]; /* empty until a value changes */
-};
 
 struct source_time {
     const char *zone_name;  /* the setting; or NULL */
     struct time_zone *zone; /* or NULL */
     char *readings_path;    /* for the options; or NULL */
-    bool is_saved;          /* the file matches the setting */
+    struct stream_dialect dialect;
+    char chosen_zone[64]; /* by the rows; or empty */
+    bool has_dialect_to_save;
+    bool is_saved; /* and the file time-zone is up to date */
     bool has_logged_save;
     bool has_checked_field;
     bool has_checked_key;
     bool has_logged_arrival;
     struct qres_buffer stored_fields; /* see source_stored_names() */
-    struct unused_time unused;
 
     struct repeated_times repeats;
-    bool has_loaded_repeats;
-    bool has_new_repeats;    /* rows have come since the file was written */
-    bool has_new_stale_time; /* which is worth a write before the end */
-    int64_t repeats_saved_s;
-    int64_t repeat_logged_s[REPEAT_STALE + 1];
+    int64_t stale_logged_s;
 };
 
 /* ==== Source (source.c) =================================================== */
@@ -211,7 +157,6 @@ struct source {
     uv_loop_t *loop;
     struct source_set *set; /* that it belongs to */
     struct measurement_input measurements;
-    struct series_writers series_writers;
     const struct uplink_settings *uplink_settings; /* NULL: it carries rows */
     struct uplink_input *uplinks;        /* with those, once it is open */
     struct predictive_input *predictive; /* if its stream has a link */

@@ -38,9 +38,8 @@ struct delivery {
     struct qres_cell key;
     int64_t now_ns;
     bool has_names; /* the payload names its own fields */
-    bool has_lines; /* as line protocol */
     bool has_rows;
-    bool is_entity; /* of Home Assistant */
+    bool is_entity_field; /* a state or attribute of Home Assistant */
     bool is_repeat;
     bool is_lost;
 };
@@ -201,7 +200,7 @@ static int on_row(void *context, const struct series_row *parsed,
     struct delivery *delivery = context;
     struct series_row row = *parsed;
 
-    source_time_check_row(delivery->source, &row, delivery->has_lines);
+    source_time_check_row(delivery->source, &row);
     if (delivery->is_repeat ||
         (!row.has_own_time && delivery->message->is_retained)) {
         check_retained(&delivery->source->stream.config, &row);
@@ -211,7 +210,7 @@ static int on_row(void *context, const struct series_row *parsed,
     return stream_put_series(&delivery->source->stream, &row, fault);
 }
 
-/* A state can be any sentence, and an attribute an empty list. */
+/* A state can be any sentence, and an attribute any list or object. */
 static int put_as_text(struct delivery *delivery,
                        const struct device_message *message,
                        struct fault *fault) {
@@ -229,6 +228,13 @@ static int put_as_text(struct delivery *delivery,
     return on_row(delivery, &row, fault);
 }
 
+/* The keys and times in an attribute, such as a forecast, are only its data. */
+static bool is_structured(struct qres_cell payload) {
+    struct qres_cell text = message_trim(payload);
+
+    return text.size != 0 && (text.text[0] == '[' || text.text[0] == '{');
+}
+
 static void put_device_message(struct delivery *delivery) {
     struct message_parser *parser = &delivery->reader->parser;
     struct qres_cell field = qres_buffer_view(&delivery->reader->field);
@@ -238,11 +244,14 @@ static void put_device_message(struct delivery *delivery) {
         .name = {field.text, field.size - (field.size != 0)},
         .now_ns = delivery->now_ns};
     struct fault fault = {0};
-    int result;
+    int result = QRES_E_DATA;
 
     parser->builder.prefix = delivery->has_names ? field : qres_cell_of("");
-    result = device_message_parse(parser, &message, on_row, delivery, &fault);
-    if (result == QRES_E_DATA && delivery->is_entity && field.size != 0) {
+    if (!delivery->is_entity_field || !is_structured(message.payload)) {
+        result =
+            device_message_parse(parser, &message, on_row, delivery, &fault);
+    }
+    if (result == QRES_E_DATA && delivery->is_entity_field) {
         result = put_as_text(delivery, &message, &fault);
     }
     if (result != QRES_OK) {
@@ -313,6 +322,7 @@ static void deliver(struct delivery *delivery, const struct mqtt_match *match) {
     struct qres_cell payload = delivery->message->payload;
     struct fault fault = {0};
     bool is_object = device_message_has_objects(payload);
+    bool has_lines = false;
 
     if (payload.size > PAYLOAD_SIZE_MAX) {
         (void)fault_set(&fault, QRES_E_LIMIT,
@@ -336,12 +346,13 @@ static void deliver(struct delivery *delivery, const struct mqtt_match *match) {
         put_uplink(delivery);
         return;
     }
-    delivery->has_lines =
-        !is_object && is_line_protocol(delivery->reader, payload);
-    delivery->has_names = is_object || delivery->has_lines;
+    if (!delivery->is_entity_field) {
+        has_lines = !is_object && is_line_protocol(delivery->reader, payload);
+        delivery->has_names = is_object || has_lines;
+    }
     if (read_topic(delivery, match, &fault) != QRES_OK) {
         reject(delivery, payload, &fault);
-    } else if (delivery->has_lines) {
+    } else if (has_lines) {
         put_lines(delivery);
     } else {
         put_device_message(delivery);
@@ -367,8 +378,9 @@ enum topic_outcome topic_source_put(struct source *source,
     if (*pattern == '\0') {
         return TOPIC_NO_MATCH;
     }
-    delivery.is_entity = names_entities(pattern);
-    if (delivery.is_entity) {
+    if (names_entities(pattern)) {
+        delivery.is_entity_field =
+            has_wildcard(pattern, "+field") || has_wildcard(pattern, "#field");
         note_entity(&delivery, &match, entities);
     }
     /* The bytes 11 and 12 are more likely a binary value than white space. */
