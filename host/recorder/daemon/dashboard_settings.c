@@ -62,7 +62,7 @@ dashboard_settings_parse_rule(const struct dashboard_settings *dashboard,
                      : rule_setting_admit(settings, rule);
     }
     (void)snprintf(problem, REASON_SIZE, "%s", remedy != NULL ? remedy : "");
-    if (remedy != NULL) {
+    if (rule == NULL || remedy != NULL) {
         rule_setting_free_list(rule);
         return NULL;
     }

@@ -696,12 +696,15 @@ static void apply_remedy(struct notifier_target *target) {
 }
 
 void notifier_start(struct notifier *notifier) {
-    if (notifier->hook != NULL) {
-        target_report_end_removed(notifier);
+    struct hook *hook = notifier->hook;
+
+    if (hook == NULL) {
+        return;
     }
+    target_report_end_removed(notifier);
     if (notifier->phase == NOTIFIER_OPEN) {
         if (!notifier->has_timer) {
-            (void)uv_timer_init(notifier->hook->loop, &notifier->timer);
+            (void)uv_timer_init(hook->loop, &notifier->timer);
         }
         notifier->has_timer = true;
         notifier->timer.data = notifier;
@@ -712,8 +715,7 @@ void notifier_start(struct notifier *notifier) {
         }
         /* Input that waited for this start may end the restored alerts. */
         notifier->review_ms = notifier->now_ms + REVIEW_INTERVAL_MS;
-        alert_list_visit_active(&notifier->hook->alerts.list, adopt_alert,
-                                notifier);
+        alert_list_visit_active(&hook->alerts.list, adopt_alert, notifier);
         notifier_wake(notifier);
     }
 }
