@@ -150,6 +150,7 @@ struct rule_state {
     struct u32_array changed;
     struct qres_buffer records; /* to append */
     uint64_t size;              /* of the file */
+    size_t removed_count;       /* `removed` records since the last rewrite */
     uint64_t compacted_size;
     int64_t listening_s;  /* the end of the last downtime */
     int64_t downtime_s;   /* its length */
@@ -373,13 +374,13 @@ const char *rule_set_worst(struct rule_set *set, const struct alert_key *key,
 /* ---- rule_change.c ------------------------------------------------------ */
 
 /*
- * Replaces one rule of a running recorder; either may be NULL. The caller frees
- * `removed` afterwards. Returns false, and changes nothing, without memory or
- * if another recorder has the lock.
+ * Makes a running recorder run the configured rules of `settings`, and the list
+ * `listed` in place of the dashboard's. The caller frees the former rules
+ * afterwards. Returns false, and keeps those, without memory or if another
+ * recorder has the lock.
  */
 bool rule_set_change(struct rule_set *set, const struct settings *settings,
-                     struct hook *hook, const struct rule_setting *removed,
-                     const struct rule_setting *added);
+                     struct hook *hook, const struct rule_setting *listed);
 
 /* Whether a change requires a call of rule_scan_start() now. */
 static inline bool rule_set_needs_scan(const struct rule_set *set) {

@@ -208,6 +208,7 @@ struct source_set {
 
     struct source *sources; /* [count]; they never move */
     size_t count;
+    size_t slot_count;     /* allocated sources */
     size_t restored_count; /* see source_set_restore() */
     size_t
         dormant_count; /* of those, and dropped ones; exempt from max-streams */
@@ -301,7 +302,7 @@ extern const char *const mqtt_skip_names[MQTT_SKIP_COUNT];
 bool mqtt_link_open(struct mqtt_link **link, struct source_set *set);
 struct mqtt_target;
 /* Lets the target publish through this connection. Accepts a NULL link. */
-void mqtt_link_attach(const struct mqtt_link *link, struct mqtt_target *target);
+void mqtt_link_attach(struct mqtt_link *link, struct mqtt_target *target);
 /* Once a second: reports a lost broker. Accepts NULL. */
 void mqtt_link_tick(struct mqtt_link *link);
 /* After the last sync: acknowledges and disconnects. Accepts NULL. */
