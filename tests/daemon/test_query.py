@@ -72,7 +72,7 @@ def same_rows_for_the_same_request(node):
     assert (
         node.end(
             node.start("--stdin", "counter"),
-            "n,v\n" + "".join(f"{1500000000 + i},{i}\n" for i in range(20)),
+            "energy_wh,v\n" + "".join(f"{1500000000 + i},{i}\n" for i in range(20)),
         )
         == 0
     )

@@ -109,7 +109,8 @@ def numbers(node):
         "units": (table("time;id;p", "{};a;21,5 W", "{};a;22 W"), {"p": [21.5, 22]}),
         "versions": (table("time;id;v;t", "{};a;1.250;2,5", "{};a;1.2.3;2,5"),
                      {"v": [1.25, "1.2.3"]}),
-        "regions": (table("time,id,c,t", "{},a,DE,1", "{},a,NA,2"), {"c": ["DE", "NA"]}),
+        "regions": (table("time,id,c,t", "{},a,DE,1", "{},a,NA,2"),
+                    {"c": ["DE", "NA"]}),
     })
 
 
@@ -125,7 +126,8 @@ def names_and_short_rows(node):
     check_tables(node, {
         "short_first": (table("time,id,a,b", "{},a,1", "{},a,2", "{},a,3,4"),
                         {"a": [1, 2, 3], "b": [None, None, 4]}),
-        "short_later": (table("time;id;a;b", "{};a;1;2", "{};a;3", "{};a;5", "{};a;7;8"),
+        "short_later": (table("time;id;a;b", "{};a;1;2", "{};a;3", "{};a;5",
+                              "{};a;7;8"),
                         {"a": [1, 3, 5, 7], "b": [2, None, None, 8]}),
         "repeated": (table("time,id,t,t,t_2", "{},a,1,2,3"),
                      {"t": [1], "t_3": [2], "t_2": [3]}),
@@ -149,8 +151,8 @@ def a_followed_file_in_utf16_survives_restarts(node):
     text = "\ufeff" + table("time,id,n,note", *(f"{{}},a,{i},é😀" for i in range(9)))
     data = text.encode("utf-16-le")
     row = len(text.splitlines(keepends=True)[1].encode("utf-16-le"))
-    for left, count, stop in ((6 * row - 7, 3, node.shut_down), (3 * row - 1, 6, node.crash),
-                              (0, 9, node.shut_down)):
+    for left, count, stop in ((6 * row - 7, 3, node.shut_down),
+                              (3 * row - 1, 6, node.crash), (0, 9, node.shut_down)):
         with open(node.folder / "x", "ab") as file:
             file.write(data[file.tell():len(data) - left])
         process = node.start("--follow", "x=x")
@@ -177,11 +179,12 @@ def row_times(node):
                         for name, rows in exports.items()
                         for kind, write in (("csv", as_table), ("json", json_lines))})
     # One object could not show its timestamp, but the stream remembers it.
-    process = node.start("--http", "0", "--post", "any_json_pk", "--key", "any_json_pk=id",
-                         "--post", "array")
+    process = node.start("--http", "0", "--post", "any_json_pk",
+                         "--key", "any_json_pk=id", "--post", "array")
     last = {"id": "a", "state": 4, "seen": iso(TIMES[4])}
     post(node, "any_json_pk", json.dumps(last), "application/json")
-    post(node, "array", json.dumps([*exports["any"], last], indent=1), "application/json")
+    array = json.dumps([*exports["any"], last], indent=1)
+    post(node, "array", array, "application/json")
     node.shut_down(process)
     for stream in "any_json_pk", "array":
         assert read(node, stream, "state") == list(zip(TIMES, range(5), strict=False))
@@ -191,38 +194,38 @@ def the_repeated_hour(node):
     def rows(minutes, order):
         times = [datetime(2025, 10, 25, 22, tzinfo=UTC) + timedelta(minutes=each)
                  for each in range(0, 300, minutes)]
-        return sorted(((each, name, 10 * i + (name == "b")) for i, each in enumerate(times)
-                       for name in "ab"), key=order)
+        return sorted(((each, name, 10 * i + (name == "b"))
+                       for i, each in enumerate(times) for name in "ab"), key=order)
 
     cases = {f"{name}{minutes}": rows(minutes, order) for minutes in (10, 30, 60)
              for name, order in (("time", lambda row: row),
                                  ("device", lambda row: (row[1], row[0])),
                                  ("newest", lambda row: -row[2]))}
     inputs = {name: table("time,id,kwh", *(
-        f"{each.astimezone(BERLIN):%F %T},{device},{value}" for each, device, value in case),
-        times=case).encode() for name, case in cases.items()}
+        f"{each.astimezone(BERLIN):%F %T},{device},{value}"
+        for each, device, value in case), times=case).encode()
+        for name, case in cases.items()}
     recorded = record_everywhere(node, inputs, "--time-zone", "{}=Europe/Berlin")
     for name, streams in recorded.items():
         for stream in streams:
-            found = read(node, stream, "kwh")
-            assert found == sorted((row[0], row[2]) for row in cases[name]), (stream, found)
+            expected = sorted((row[0], row[2]) for row in cases[name])
+            assert read(node, stream, "kwh") == expected, stream
 
 
 def later_rows_decide_the_order_of_dates(node):
     """The first day is longer than one read."""
-    times = [datetime(2025, 3, 4, 22, tzinfo=UTC) + timedelta(seconds=2 * i)
-             for i in range(3700)]
+    rows = [(datetime(2025, 3, 4, 22, tzinfo=UTC) + timedelta(seconds=2 * i), i)
+            for i in range(3700)]
     inputs = {
-        "mdy": table("id,time,n", *(f"a,{t:%m/%d/%Y %T},{i}" for i, t in enumerate(times)),
-                     times=times),
-        "dmy": table("id,Date,Time,n",
-                     *(f"a,{t:%d/%m/%Y,%T},{i}" for i, t in enumerate(times)), times=times),
+        "mdy": "id,time,n\n" + "".join(f"a,{t:%m/%d/%Y %T},{i}\n" for t, i in rows),
+        "dmy": "id,Date,Time,n\n" + "".join(f"a,{t:%d/%m/%Y,%T},{i}\n"
+                                            for t, i in rows),
         "json": json_lines({"id": "a", "time": f"{t:%m/%d/%Y %T}", "n": i}
-                           for i, t in enumerate(times))}
-    recorded = record_everywhere(node, {name: text.encode() for name, text in inputs.items()})
-    for streams in recorded.values():
+                           for t, i in rows)}
+    encoded = {name: text.encode() for name, text in inputs.items()}
+    for streams in record_everywhere(node, encoded).values():
         for stream in streams:
-            assert read(node, stream, "n") == list(zip(times, range(3700), strict=True)), stream
+            assert read(node, stream, "n") == rows, stream
 
 
 def two_readings_are_refused_until_one_is_known(node):
@@ -232,7 +235,8 @@ def two_readings_are_refused_until_one_is_known(node):
         ("j", '{"time":"03/04/2025 9:10 AM","id":"a","v":1}\n',
          '{"time":"24/11/2020 9:10 AM","id":"a","v":0}\n',
          "--date-order={}=dmy", (datetime(2025, 4, 3, 9, 10, tzinfo=UTC), 1)),
-        ("m", f"time;id;v\n{STAMPS[1]};a;1.250\n", f"time;id;v\n{STAMPS[0]};a;1.000,5\n",
+        ("m", f"time;id;v\n{STAMPS[1]};a;1.250\n",
+         f"time;id;v\n{STAMPS[0]};a;1.000,5\n",
          "--decimal-mark={}=comma", (TIMES[1], 1250)),
     ):
         remedy = "set " + setting[2:].split("=")[0]
@@ -286,7 +290,8 @@ def line_protocol_without_a_precision(node):
     process = node.start("--http", "0", "--influx", "yes")
     now = int(time.time())
     lines = [f"c v={digits} {(now + digits) * 10**digits}" for digits in (0, 3, 6, 9)]
-    assert node.request("POST", "/write", "\n".join([*lines, "c v=-1 5000"])).status == 204
+    lines.append("c v=-1 5000")
+    assert node.request("POST", "/write", "\n".join(lines)).status == 204
     assert node.request("POST", "/write?precision=ns", f"c v=-2 {10**9}").status == 204
     node.shut_down(process)
     assert [(row[0].timestamp(), row[1]) for row in read(node, "c", "v")] == [
@@ -297,12 +302,11 @@ def a_period_completes_a_stored_date(node):
     """Release 0.6 dated such rows by the date alone."""
     def days(*numbers):
         return "date,period,kwh\n" + "".join(
-            f"2025-06-0{day},{period},1\n" for day in numbers for period in range(1, 49))
+            f"2025-06-0{day},{period},1\n"
+            for day in numbers for period in range(1, 49))
 
-    assert pipe(node, "x", days(1).replace("period", "part"), "--time=x=date")[0] == 0
-    first = days(2)
-    assert pipe(node, "x", "date,period,kwh\n" + first.splitlines()[1] + "\n",
-                "--time=x=date")[0] == 0
+    assert pipe(node, "x", "date,period,kwh\n2025-06-02,1,1\n")[0] == 0
+    assert node.query("x")[0] == "date,period,kwh"
     assert pipe(node, "x", days(3, 4))[0] == 0
     rows = node.query("x", "--columns", "period", "--from", "2025-06-03T06:00",
                       "--to", "2025-06-03T07:00")
@@ -311,7 +315,8 @@ def a_period_completes_a_stored_date(node):
 
 def a_title_of_numbers_is_not_a_row(node):
     for name, title, cells in (("a", "81234,2025,1000,0", (2, 2, 2)),
-                               ("b", "36,0.0054,-0.0774,Solar panel\n3585,56", (5, 54, 54))):
+                               ("b", "36,0.0054,-0.0774,Solar panel\n3585,56",
+                                (5, 54, 54))):
         rows = [f"1,{i}" + ",0.5" * cells[i % 3] for i in range(90)]
         assert pipe(node, name, "\n".join([title, *rows, ""]))[0] == 0
         assert [row[1] for row in read(node, name, "c2")] == list(range(90)), name

@@ -316,7 +316,8 @@ def preambles_of_aligned_text(node):
 def a_request_with_a_stray_line_is_refused(node):
     process = node.start("--http", "0", "--post", "y")
     answer = node.request("POST", "/api/v1/streams/y/samples",
-                          "a,b,c\n1,2,3\n4,5,6,7\n6,7,8\n", {"Content-Type": "text/csv"})
+                          "a,b,c\n1,2,3\n4,5,6,7\n6,7,8\n",
+                          {"Content-Type": "text/csv"})
     assert 'found "4,5,6,7"' in answer.json()["message"], answer.text
     node.shut_down(process)
 

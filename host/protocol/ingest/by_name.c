@@ -215,7 +215,7 @@ static int begin_row(struct lines *lines, const struct named_line *named,
     return qres_buffer_put(&gathered->time, time.text, time.size);
 }
 
-/* 1,234 has a decimal comma after a number such as 1,5, or between semicolons. */
+/* 1,234 has a decimal comma after one such as 1,5, or between semicolons. */
 static struct qres_cell replace_comma(struct gathered_row *gathered,
                                       struct qres_cell cell,
                                       char digits[QRES_SHAPE_CELL_MAX]) {

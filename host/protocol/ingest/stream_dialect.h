@@ -40,7 +40,7 @@ struct stream_dialect {
  */
 bool stream_dialect_order(struct stream_dialect *dialect, struct qres_cell cell,
                           int64_t now_s, uint8_t *order);
-/* The same from the stream and the arrival alone; none if they do not decide. */
+/* The order by the stream and the arrival alone; or none. */
 uint8_t stream_dialect_weigh(struct stream_dialect *dialect,
                              const struct qres_short_date *date, int64_t now_s);
 /* Whether the rows that arrived with this cell should be surveyed first. */

@@ -183,7 +183,7 @@ static int choose_mark(struct lines *lines, struct qres_cell row, size_t column,
                      (int)cell.size, (const char *)cell.text);
 }
 
-/* Such as "1.2.3" and "1.250" in a column of versions, or "85,1" with a flag. */
+/* Such as 1.250 in a column of versions, or "85,1" with its flag. */
 static bool is_kept_as_text(const struct lines *lines, size_t column,
                             struct qres_cell cell) {
     const struct qres_meaning *meaning = &lines->numbers->meanings.of[column];

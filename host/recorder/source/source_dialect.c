@@ -76,7 +76,7 @@ static void apply_line(struct source_time *time, const char *line) {
     }
 }
 
-/* Returns whether the stream has the file. Without it, the rows decide again. */
+/* Returns whether the file exists. If it is damaged, the rows decide again. */
 static bool load_dialect(struct source *source) {
     struct qres_buffer text = {0};
     bool exists = access(STREAM_FILE(source, "dialect"), F_OK) == 0;
