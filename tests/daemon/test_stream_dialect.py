@@ -255,6 +255,14 @@ def two_readings_are_refused_until_one_is_known(node):
         assert read(node, f"{name}s", "v") == [expected]
 
 
+def a_refusal_raises_an_alert(node):
+    (node.folder / "x").write_text("time;v\n2025-06-13 10:00;1.250\n")
+    process = node.start("--follow", "x=x", "--http", "0")
+    node.wait_for(lambda: "limit:ambiguous-rows" in node.request("GET", "/health").text)
+    node.shut_down(process)
+    assert read_text(node, "x") == ["2025-06-13 10:00;1.250"]
+
+
 def a_damaged_timestamp_does_not_change_the_time(node):
     first = table("id,taken,v", *["a,{},1"] * 39) + "a,2025-06-31,9\n"
     for text in first, f"id,taken,v\na,{STAMPS[39]},1\n":
@@ -342,6 +350,7 @@ CASES = (
     the_repeated_hour,
     later_rows_decide_the_order_of_dates,
     two_readings_are_refused_until_one_is_known,
+    a_refusal_raises_an_alert,
     a_damaged_timestamp_does_not_change_the_time,
     a_stream_without_a_dialect_keeps_its_points,
     the_present_shows_the_zone,

@@ -216,7 +216,7 @@ bool stream_dialect_needs_survey(const struct stream_dialect *dialect,
 int stream_dialect_refuse_date(struct stream_dialect *dialect,
                                struct qres_cell cell, struct fault *fault) {
     cell = qres_cell_bare(cell);
-    dialect->has_refused = true;
+    dialect->refusal_count++;
     return fault_set(fault, QRES_E_DATA,
                      "the order of day and month in '%.*s' is unknown; set "
                      "date-order to dmy, mdy or ymd",

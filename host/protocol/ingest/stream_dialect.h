@@ -25,7 +25,7 @@ struct stream_dialect {
     bool seeks_time_field;   /* no JSON has had a time source yet */
     bool accepts_open_marks; /* as the release did that began the stream */
     bool has_changed;        /* since it was stored; the source resets it */
-    bool has_refused;        /* a row that allows two readings */
+    uint64_t refusal_count;  /* of rows that allow two readings */
 
     int64_t last_day; /* of the stream, in days since 1970; or 0 */
     bool is_surveyed; /* the dates of the rows at hand have been examined */

@@ -176,7 +176,7 @@ static int choose_mark(struct lines *lines, struct qres_cell row, size_t column,
         return has_comma ? QRES_E_FOUND : QRES_OK;
     }
     cell = qres_cell_bare(cell);
-    dialect->has_refused = true;
+    dialect->refusal_count++;
     return fault_set(&lines->refusal, QRES_E_DATA,
                      "the mark in '%.*s' may separate decimals or thousands; "
                      "set decimal-mark to point or comma",

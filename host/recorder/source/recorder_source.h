@@ -128,6 +128,7 @@ struct source_time {
     struct stream_dialect dialect;
     char chosen_zone[64]; /* by the rows; or empty */
     bool has_dialect_to_save;
+    uint64_t reported_refusals;
     bool is_saved; /* and the file time-zone is up to date */
     bool has_logged_save;
     bool has_checked_field;

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "series_snapshot.h"
+#include "unprotected.h"
 #include "wall_clock.h"
 
 /* A few messages, such as a device's status, may well lack the timestamp. */
@@ -207,6 +208,15 @@ void source_time_update(struct source *source) {
     }
     if (!source->time.is_saved) {
         source_dialect_save(source);
+    }
+    if (source->time.dialect.refusal_count != source->time.reported_refusals &&
+        !source->is_over) {
+        source->time.reported_refusals = source->time.dialect.refusal_count;
+        unprotected_limit(
+            source->stream.config.hook, "ambiguous-rows",
+            source->stream.config.name,
+            "rows with two readings, such as 03/04/2025 or 1.013, are kept "
+            "only as text; set date-order or decimal-mark");
     }
     if (source->options.time != NULL && !source->time.has_checked_field) {
         check_field(source);

@@ -126,7 +126,7 @@ static bool can_restart(const struct source *source) {
 
 /* The error or the refusal has been logged. */
 static bool report_loss(const struct source *source) {
-    return source->read_error != 0 || source->time.dialect.has_refused;
+    return source->read_error != 0 || source->time.dialect.refusal_count != 0;
 }
 
 const struct source_type stdin_source = {
