@@ -381,7 +381,7 @@ def lists_all_settings() -> None:
         "stdin", "follow", "udp", "post", "by-name",  # of streams
         "key", "time", "time-zone", "date-order", "topic",  # of streams
         "uplinks", "schema", "uplink-port", "max-devices",  # of streams
-        "link", "arrival-time",  # of streams
+        "link", "arrival-time", "decimal-mark",  # of streams
         "forward-interval", "forward-credentials-file", "forward-ca-file",  # nested
         "forward-cert-file", "forward-key-file", "forward-secret-file",  # nested
         "forward-kind", "privacy-blocks",  # nested

@@ -87,7 +87,7 @@ class SteppedRecorder(Recorder):
         self.clock_us[0] = min(self.timer_us, self.clock_us[0] + 10**6)
         return self.settle()
 
-    def write(self, lines: str, path: str = "/write") -> None:
+    def write(self, lines: str, path: str = "/write?precision=ns") -> None:
         """Returns once the lines, with timestamps in nanoseconds, are acknowledged."""
         # http.client would cost more than the recorder, which closes idle connections.
         if self.writer is None or select.select([self.writer], [], [], 0)[0]:
