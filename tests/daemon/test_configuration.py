@@ -169,6 +169,7 @@ UPLINKS = {"uplinks": "yes", "schema": "60s temp"}
 # By key, or else by type.
 SAMPLES = ENABLED | UPLINKS | {
     "speaks": "a:x", "predictor": "a:x=g", "time-zone": "+02:00", "date-order": "dmy",
+    "decimal-mark": "comma",
     "keep-size": str(2**63 - 1), "anomaly-sensitivity": "2", "late-after": "2d",
     "contacts": "127.0.0.1:7", "notify-repeat": "4h",
     "series": "a:x hold=1h", "notify-to": "ntfy,a@b", "notify-daily": "08:00",

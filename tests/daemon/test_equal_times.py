@@ -28,8 +28,8 @@ def record(node, *rows, options=()):
     assert node.record(text_of(*rows), *KEY, *QUIET, *options) == 0, node.said
 
 
-def correct(node, fields, second=0, options=()):
-    server = Influx(node, *QUIET, *options)
+def correct(node, fields, second=0):
+    server = Influx(node, *QUIET)
     assert server.write(f"x,id=a {fields} {T0 + second}").status == 204
     server.stop()
 
@@ -126,8 +126,10 @@ def a_receiving_recorder_keeps_them(node):
     record(node, (0, 2, 5), (0, 3, 5), options=options)
     assert [row["v"] for row in central.table("x")] == ["1", "2", "3"]
     assert len({row["time"] for row in central.table("x")}) == 1
-    correct(node, "v=9", options=options)
-    assert [row["v"] for row in central.table("x")] == ["9", "", ""]
+    server = Influx(node, *QUIET, *options)
+    assert server.write(f"x,id=a v=9 {T0}").status == 204
+    node.wait_for(lambda: [row["v"] for row in central.table("x")] == ["9", "", ""])
+    server.stop()
 
 
 def a_database_gets_them_a_nanosecond_apart(node):

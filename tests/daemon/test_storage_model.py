@@ -477,7 +477,7 @@ class World:
         for (database, policy, name), rows in list(self.model.streams.items()):
             if name == "t" or not rows:
                 continue
-            key = self.random.choice(sorted(rows))
+            key = self.random.choice(sorted(rows))[:2]
             point = key, {min(rows[key]): self.random.randrange(1000)}
             self.write((database, policy, name), [point])()
             logged = len(self.node.log)

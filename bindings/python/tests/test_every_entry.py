@@ -46,7 +46,7 @@ INVALID_TIME = "2024-02-30T00:00:00Z"
 RELEASED_NAMES = (
     ("1,2\n3,4\n", "c0,c1", "time,c1,c2", "time,c1,c2"),
     ("2025-06-13T10:00,2\n", "c0,c1", "time,c1", "time,c1"),
-    ("time,a,a\n2025-06-13T10:00,2,3\n", "time,a_1,a_2", "time,a,a_2", "time,a"),
+    ("time,a,a\n2025-06-13T10:00,2,3\n", "time,a_1,a_2", "time,a,a_2", "time,a,a_2"),
     ("time,a\nx,2\ny,3\n", "time,a", "time,time.2,a", "time,time_2,a"),
     ("id,timestamp,a\nx,2025-06-13T10:00,2\n",
      "id,timestamp,a", "timestamp,id,a", "time,id,a"),

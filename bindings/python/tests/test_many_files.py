@@ -240,7 +240,7 @@ def test_compression_does_not_add_side_files(directory):
 def test_stream_directory(directory):
     os.chdir(directory)
     stream = Path("state/archive/oven")
-    for name in "time-zone", "measurements", "hours-cache/1.bin", "series/1.qres":
+    for name in "time-zone", "dialect", "hours-cache/1.bin", "series/1.qres":
         save(str(stream / name), "")
     for name in "2025-06-01.qres", "2025-06-01.2.qres":
         qres.write(stream / name, {"v": np.arange(3)})

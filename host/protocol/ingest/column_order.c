@@ -248,13 +248,13 @@ int column_order_update(struct lines *lines, struct qres_cell row) {
 
 /* As in a query of table rows: c3 if it is empty, and NAME_2 if it repeats. */
 static int add_field_name(struct column_order *order, struct name_table *taken,
-                          const struct name_table *all, struct qres_cell name) {
-    uint32_t index = taken->count;
+                          const struct name_table *all, unsigned index,
+                          struct qres_cell name) {
     char text[SERIES_NAME_MAX + 32];
     int size = name.size != 0
                    ? snprintf(text, sizeof text, "%.*s", (int)name.size,
                               (const char *)name.text)
-                   : snprintf(text, sizeof text, "c%u", (unsigned)index);
+                   : snprintf(text, sizeof text, "c%u", index);
 
     size = size <= SERIES_NAME_MAX ? size
                                    : SERIES_NAME_MAX + 1; /* refused later */
@@ -282,10 +282,16 @@ static int list_field_names(struct lines *lines, struct qres_buffer *room,
             return QRES_E_MEMORY;
         }
     }
-    while (qres_row_next_cell(&head, ',', &name)) {
+    for (unsigned index = 0; qres_row_next_cell(&head, ',', &name); index++) {
         name = message_trim(name);
         RETURN_IF_ERROR(cell_unquote_into(&name, room));
-        RETURN_IF_ERROR(add_field_name(order, taken, all, name));
+        /* Beside tags, the timestamp is not a field, so its name is free. */
+        if (lines_has_key(lines) && qres_cell_is(name, SECOND_TIME_NAME) &&
+            !lines_names_include(qres_buffer_view(&lines->head), name)) {
+            RETURN_IF_ERROR(csv_output_plain(&order->fields, ",time"));
+        } else {
+            RETURN_IF_ERROR(add_field_name(order, taken, all, index, name));
+        }
     }
     return QRES_OK;
 }
