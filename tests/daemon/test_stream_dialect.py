@@ -294,6 +294,56 @@ def the_present_shows_the_zone(node):
         assert read(node, name, "v") == [(earlier, 1), (now, 1)], name
 
 
+def the_newest_row_of_a_backlog_shows_the_zone(node):
+    """The first row in UTC is the present time of Chicago."""
+    now = datetime.now(UTC).replace(microsecond=0)
+    chicago = ZoneInfo("America/Chicago")
+    times = [now + now.astimezone(chicago).utcoffset(), now]
+    for name, zone in ("utc", UTC), ("local", chicago):
+        rows = [{"time": f"{each.astimezone(zone):%F %T}", "id": "a", "v": 1}
+                for each in times]
+        csv = "time,id,v\n" + "".join(f"{row['time']},a,1\n" for row in rows)
+        for kind, text in (("c", csv), ("j", json_lines(rows)), ("a", json.dumps(rows))):
+            stream = name + kind
+            process = node.start("--stdin", stream, "--key", f"{stream}=id",
+                                 TZ="America/Chicago")
+            assert node.end(process, text + "\n") == 0
+            assert read(node, stream, "v") == [(each, 1) for each in times], stream
+
+
+def a_clock_that_is_not_set_decides_nothing(node):
+    now = datetime.now(UTC).replace(microsecond=0)
+    process = node.start("--http", "0", "--post", "x", TZ="Asia/Tokyo")
+    for stamp in "2000-01-01T00:00:05", f"{now + timedelta(hours=9):%FT%T}":
+        post(node, "x", json.dumps({"Time": stamp, "v": 1}), "application/json")
+    node.shut_down(process)
+    assert read(node, "x", "v")[-1] == (now, 1)
+
+
+def a_restart_continues_the_repeated_hour(node):
+    for stream, key in ("x", ()), ("y", ("--key=y=id",)):
+        for clocks in ("02:30", "02:45", "02:00"), ("02:15",), ("02:55",):
+            text = "time,id,v\n" + "".join(f"2025-10-26 {at},a,1\n" for at in clocks)
+            zone = f"--time-zone={stream}=Europe/Berlin"
+            assert pipe(node, stream, text, zone, *key)[0] == 0
+        assert [f"{row[0]:%H:%M}" for row in read(node, stream, "v")] == [
+            "00:30", "00:45", "01:00", "01:15", "01:55"], stream
+
+
+def a_decimal_comma_does_not_prove_thousands(node):
+    for cell, status in ("3,3", 0), ("3.301", 3):
+        assert pipe(node, "x", table("time;v", "{};" + cell))[0] == status
+    assert read(node, "x", "v") == [(TIMES[0], 3.3)]
+
+
+def a_late_row_decides_the_mark(node):
+    rows = [f"{START + timedelta(seconds=i):%FT%TZ};a;1.100\n" for i in range(5000)]
+    text = "sep=;\ntime;id;v\n" + "".join(rows) + f"{TIMES[0]:%F}T23:00Z;a;1.100,5\n"
+    for stream in record_everywhere(node, {"late": text.encode()})["late"]:
+        values = [row[1] for row in read(node, stream, "v")]
+        assert values == [1100] * 5000 + [1100.5], stream
+
+
 def line_protocol_without_a_precision(node):
     process = node.start("--http", "0", "--influx", "yes")
     now = int(time.time())
@@ -354,6 +404,11 @@ CASES = (
     a_damaged_timestamp_does_not_change_the_time,
     a_stream_without_a_dialect_keeps_its_points,
     the_present_shows_the_zone,
+    the_newest_row_of_a_backlog_shows_the_zone,
+    a_clock_that_is_not_set_decides_nothing,
+    a_restart_continues_the_repeated_hour,
+    a_decimal_comma_does_not_prove_thousands,
+    a_late_row_decides_the_mark,
     line_protocol_without_a_precision,
     a_period_completes_a_stored_date,
     a_title_of_numbers_is_not_a_row,

@@ -213,11 +213,20 @@ static int put_objects(struct reading *reading, bool is_trial) {
 
 static int check_and_put_objects(struct reading *reading) {
     struct stream_dialect *dialect = reading->parser->options.dialect;
-    const struct row_course course = dialect->course;
-    int result = put_objects(reading, true);
+    const struct stream_dialect before = *dialect;
+    int result;
 
-    dialect->course = course;
-    return result != QRES_OK ? result : put_objects(reading, false);
+    dialect->is_in_batch = true;
+    result = put_objects(reading, true);
+    dialect->course = before.course;
+    dialect->repeated_s = before.repeated_s;
+    if (result == QRES_OK && !before.is_in_batch) {
+        stream_dialect_check_zone(dialect, &dialect->local,
+                                  series_seconds(reading->message->now_ns));
+    }
+    result = result != QRES_OK ? result : put_objects(reading, false);
+    dialect->is_in_batch = before.is_in_batch;
+    return result;
 }
 
 /* A few printable words, which do not end like a sentence. */

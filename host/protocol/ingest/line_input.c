@@ -11,6 +11,7 @@
 
 #define HELD_SIZE_MAX  ((size_t)4 << 20) /* as for a pipe of `qres compress` */
 #define HELD_TICKS_MAX 5
+#define BACKLOG_SIZE   32768 /* of a read after which more text is likely */
 
 /* ---- sizes --------------------------------------------------------------- */
 
@@ -49,6 +50,57 @@ struct qres_cell line_input_ahead(const struct lines *lines) {
     return text.size != 0 ? qres_cell_after(text, at) : text;
 }
 
+/* ---- the zone ------------------------------------------------------------ */
+
+static int date_trial_row(void *context, bool is_text, struct qres_cell head,
+                          struct qres_cell row) {
+    bool has_time;
+    int64_t time_s;
+
+    (void)head;
+    return is_text ? QRES_OK : lines_time(context, &row, &has_time, &time_s);
+}
+
+static int drop_trial_series(void *context, struct qres_cell measurement,
+                             const struct series_row *row,
+                             struct fault *fault) {
+    (void)context;
+    (void)measurement;
+    (void)row;
+    (void)fault;
+    return QRES_OK;
+}
+
+/*
+ * Only the newest row of a backlog can be the present, and its zone applies to
+ * all. So a parser that stores nothing reads the start of an input first.
+ */
+static int survey_zone(struct lines *lines, struct qres_cell text,
+                       const char *time) {
+    struct stream_dialect dialect = *lines->options->dialect;
+    struct message_options options = *lines->options;
+    struct lines trial = {.put = date_trial_row,
+                          .context = &trial,
+                          .options = &options,
+                          .put_series = drop_trial_series,
+                          .clock = lines->clock,
+                          .preamble = {.is_open = true},
+                          .by_name = lines->by_name};
+    int result;
+
+    options.dialect = &dialect;
+    options.readings_path = NULL;
+    dialect.machine_zone = NULL;
+    result = lines_take(&trial, (const char *)text.text, text.size, time);
+    if (result == QRES_OK) {
+        result = lines_settle(&trial, true, time);
+    }
+    lines_free(&trial);
+    stream_dialect_check_zone(lines->options->dialect, &dialect.local,
+                              lines->clock.now_s);
+    return result;
+}
+
 /* ---- holding ------------------------------------------------------------- */
 
 /* Whether the last lines have a date whose order only later rows can show. */
@@ -67,22 +119,50 @@ static bool ends_in_open_date(const struct lines *lines,
                QRES_ORDER_NONE;
 }
 
+/* Whether only later rows can tell 1.013 between semicolons from 1013. */
+static bool may_have_open_mark(const struct lines *lines,
+                               struct qres_cell text) {
+    const struct stream_dialect *dialect = lines->options->dialect;
+
+    return dialect->mark == 0 && !dialect->accepts_open_marks &&
+           qres_cell_has(text, ';') && qres_cell_has(text, '.') &&
+           !qres_cell_has(text, ',');
+}
+
 static bool must_hold(const struct lines *lines, struct qres_cell text) {
-    return lines->preamble.is_open && !lines->by_name &&
-           lines->put_raw == NULL && !lines_use_arrival(lines) &&
-           text.size < HELD_SIZE_MAX && ends_in_open_date(lines, text);
+    if (!lines->preamble.is_open || lines->by_name || lines->put_raw != NULL ||
+        text.size >= HELD_SIZE_MAX) {
+        return false;
+    }
+    if (text.size >= BACKLOG_SIZE &&
+        (lines->options->dialect->machine_zone != NULL ||
+         may_have_open_mark(lines, text))) {
+        return true;
+    }
+    return !lines_use_arrival(lines) && ends_in_open_date(lines, text);
 }
 
 static int parse_chunk(struct lines *lines, struct qres_cell text,
                        const char *time) {
     struct line_input *input = &lines->input;
     struct stream_dialect *dialect = lines->options->dialect;
+    bool is_batch =
+        text.size > 1 && memchr(text.text, '\n', text.size - 1) != NULL;
     int result;
 
     dialect->is_surveyed &=
         dialect->date_order != QRES_ORDER_NONE && !lines->preamble.is_open;
+    if (dialect->machine_zone != NULL && lines->preamble.is_open &&
+        lines->put_raw == NULL && is_batch) {
+        RETURN_IF_ERROR(survey_zone(lines, text, time));
+    }
     input->chunk = text;
+    dialect->is_in_batch = is_batch;
     result = line_framing_take(lines, text, time);
+    dialect->is_in_batch = false;
+    if (is_batch && text.size < BACKLOG_SIZE) {
+        stream_dialect_check_zone(dialect, &dialect->local, lines->clock.now_s);
+    }
     input->chunk = (struct qres_cell){NULL, 0};
     input->chunk_read = 0;
     input->chunk_at += text.size;

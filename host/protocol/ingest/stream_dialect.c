@@ -230,17 +230,42 @@ static bool is_within(int64_t time_ns, int64_t now_s, int64_t margin_s) {
     return llabs(series_seconds(time_ns) - now_s) <= margin_s;
 }
 
+void stream_dialect_check_zone(struct stream_dialect *dialect,
+                               const struct qres_moment *newest,
+                               int64_t now_s) {
+    const struct time_zone *machine = dialect->machine_zone;
+
+    if (machine == NULL || is_within(newest->clock_ns, now_s, PRESENT_S)) {
+        dialect->machine_zone = NULL;
+    } else if (is_within(row_time_utc(newest, machine, now_s), now_s,
+                         PRESENT_S)) {
+        dialect->machine_zone = NULL;
+        dialect->zone = machine;
+        dialect->has_changed = true;
+    }
+}
+
+/* After a restart, only this tells that the hour has begun to repeat. */
+static void note_repeated_hour(struct stream_dialect *dialect,
+                               const struct qres_moment *moment,
+                               int64_t time_ns) {
+    int64_t time_s = series_seconds(time_ns);
+
+    if (llabs(time_s - dialect->repeated_s) > DAY_S &&
+        row_time_utc(moment, dialect->zone, time_s - DAY_S) != time_ns) {
+        dialect->repeated_s = time_s;
+        dialect->has_changed = true;
+    }
+}
+
 int64_t stream_dialect_place(struct stream_dialect *dialect,
                              const struct qres_moment *moment, int64_t now_s) {
-    const struct time_zone *machine = dialect->machine_zone;
     int64_t time_ns;
 
-    if (machine != NULL && !moment->has_zone) {
-        dialect->machine_zone = NULL;
-        if (!is_within(moment->clock_ns, now_s, PRESENT_S) &&
-            is_within(row_time_utc(moment, machine, now_s), now_s, PRESENT_S)) {
-            dialect->zone = machine;
-            dialect->has_changed = true;
+    if (!moment->has_zone) {
+        dialect->local = *moment;
+        if (!dialect->is_in_batch) {
+            stream_dialect_check_zone(dialect, moment, now_s);
         }
     }
     time_ns = row_time_utc(moment, dialect->zone, now_s);
@@ -249,8 +274,11 @@ int64_t stream_dialect_place(struct stream_dialect *dialect,
     }
     if (!is_within(time_ns, now_s, LIVE_S)) {
         time_ns = row_time_utc(moment, dialect->zone,
-                               row_course_expect(&dialect->course, moment));
+                               dialect->course.count != 0
+                                   ? row_course_expect(&dialect->course, moment)
+                                   : dialect->repeated_s + 2 * LIVE_S);
     }
+    note_repeated_hour(dialect, moment, time_ns);
     row_course_add(&dialect->course, moment, time_ns);
     return time_ns;
 }

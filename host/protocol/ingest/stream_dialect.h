@@ -14,12 +14,14 @@
 /* Zeroed: UTC, and nothing is known. A copy can try an input without effect. */
 struct stream_dialect {
     const struct time_zone *zone; /* of timestamps without an offset */
-    /* Replaces UTC if the first such timestamp is its present time; or NULL. */
+    /* Replaces UTC if the newest such timestamp is its present; or NULL. */
     const struct time_zone *machine_zone;
     uint8_t date_order; /* of dates such as 06/11/25; or QRES_ORDER_NONE */
     uint8_t mark;       /* the decimal mark; or 0 */
     /* The member with the timestamp of JSON, if its name does not tell. */
     char time_field[SERIES_NAME_MAX + 1];
+    int64_t repeated_s; /* a row in the last hour that repeated; or 0 */
+    bool has_thousands; /* rows have shown that the other mark separates them */
     bool is_order_given;
     bool is_mark_given;
     bool seeks_time_field;   /* no JSON has had a time source yet */
@@ -32,6 +34,8 @@ struct stream_dialect {
     struct qres_short_date date; /* of the last row; no mark: there is none */
     uint8_t order;               /* in which that was read */
     struct row_course course;
+    bool is_in_batch;         /* later rows have arrived with the next one */
+    struct qres_moment local; /* the last timestamp without an offset; or 0 */
 };
 
 /*
@@ -59,6 +63,9 @@ int stream_dialect_survey_named(struct stream_dialect *dialect,
 int stream_dialect_refuse_date(struct stream_dialect *dialect,
                                struct qres_cell cell, struct fault *fault);
 
+/* Decides the zone if the newest timestamp at hand is the present in one. */
+void stream_dialect_check_zone(struct stream_dialect *dialect,
+                               const struct qres_moment *newest, int64_t now_s);
 /* The instant of the stream's next row, which arrives at `now_s`. */
 int64_t stream_dialect_place(struct stream_dialect *dialect,
                              const struct qres_moment *moment, int64_t now_s);

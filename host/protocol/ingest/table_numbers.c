@@ -22,6 +22,7 @@ struct table_numbers {
     struct qres_meanings meanings;
     uint64_t counted_to; /* the decoded bytes before the next line to count */
     size_t row_count;
+    bool borrows_mark; /* from earlier tables, as its own rows show none */
 };
 
 void table_numbers_free(struct lines *lines) {
@@ -73,7 +74,8 @@ static void decide_numbers(struct lines *lines) {
     meanings->marks.known = dialect->is_mark_given ? dialect->mark : 0;
     qres_meanings_decide(meanings);
     shown = qres_marks_shown(&meanings->marks);
-    if (shown == 0 && dialect->mark != 0) {
+    lines->numbers->borrows_mark = shown == 0 && dialect->mark != 0;
+    if (lines->numbers->borrows_mark) {
         meanings->marks.known = dialect->mark;
         qres_meanings_decide(meanings);
     }
@@ -81,6 +83,7 @@ static void decide_numbers(struct lines *lines) {
     if (shown != 0 && shown != dialect->mark &&
         (shown == ',' || dialect->mark != 0 || lines->separator == ';')) {
         dialect->mark = shown;
+        dialect->has_thousands = false;
         dialect->has_changed = true;
     }
 }
@@ -114,6 +117,9 @@ int table_numbers_add(struct lines *lines, struct qres_cell row) {
 
     if (lines->numbers == NULL) {
         RETURN_IF_ERROR(open_numbers(lines));
+        if (lines->is_resumed) { /* the last row that the earlier run read */
+            count_row(lines, qres_buffer_view(&lines->sample));
+        }
         /* A stored dialect tells the next run that these rules apply. */
         dialect->has_changed |= lines->separator == ';' && dialect->mark == 0 &&
                                 !dialect->accepts_open_marks;
@@ -145,6 +151,11 @@ static bool is_mark_open(const struct lines *lines, size_t column,
     const struct qres_meanings *meanings = &lines->numbers->meanings;
     const struct qres_meaning *meaning = &meanings->of[column];
 
+    /* After 3,3 from one sender, 3.301 may come from another. */
+    if (lines->numbers->borrows_mark && meaning->comma != has_comma &&
+        !lines->options->dialect->has_thousands) {
+        return true;
+    }
     return qres_meaning_counts_doubt(&meanings->counts[column],
                                      &meanings->marks) == QRES_MARK_OPEN ||
            (meaning->is_ungrouped && meaning->comma != has_comma &&
@@ -162,9 +173,14 @@ static int choose_mark(struct lines *lines, struct qres_cell row, size_t column,
     struct stream_dialect *dialect = lines->options->dialect;
     bool has_comma = qres_cell_has(cell, ',');
 
-    if (is_mark_open(lines, column, has_comma) ||
-        !has_counted(lines, column,
+    if (!has_counted(lines, column,
                      has_comma ? COUNT_COMMA_3 : COUNT_POINT_3)) {
+        learn_numbers(lines, row);
+    }
+    for (uint64_t counted_to = UINT64_MAX;
+         is_mark_open(lines, column, has_comma) &&
+         counted_to != lines->numbers->counted_to;) {
+        counted_to = lines->numbers->counted_to;
         learn_numbers(lines, row);
     }
     *is_comma = lines->numbers->meanings.of[column].comma;
@@ -201,6 +217,17 @@ static int put_number(struct qres_buffer *out, const char *digits,
     return csv_output_plain(out, qres_number_text_unit(unit));
 }
 
+static void note_thousands(struct lines *lines,
+                           const struct qres_number_text *number,
+                           bool is_comma) {
+    struct stream_dialect *dialect = lines->options->dialect;
+
+    if (number->has_other_mark && !dialect->has_thousands &&
+        dialect->mark == (is_comma ? ',' : '.')) {
+        dialect->has_thousands = dialect->has_changed = true;
+    }
+}
+
 int table_numbers_put(struct lines *lines, struct qres_cell row, size_t column,
                       struct qres_cell cell) {
     char digits[2][QRES_SHAPE_CELL_MAX];
@@ -226,6 +253,7 @@ int table_numbers_put(struct lines *lines, struct qres_cell row, size_t column,
     }
     if (result == QRES_OK &&
         (is_comma || (is_point && qres_cell_has(cell, ',')))) {
+        note_thousands(lines, &number[is_comma], is_comma);
         return put_number(&lines->row, digits[is_comma], number[is_comma].unit);
     }
     return result == QRES_E_DATA ? result : csv_output_cell(&lines->row, cell);

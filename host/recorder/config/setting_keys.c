@@ -263,7 +263,7 @@ const struct setting_key setting_keys[] = {
     {"time-zone", "STREAM=ZONE", TOPIC_STREAM,
      TEXT("`UTC`, `local`, offset or IANA name"), OF_STREAM(time_zone),
      .check = input_settings_check_zone,
-     .unset = "UTC, or the machine's zone if the first row is in it",
+     .unset = "UTC, or the machine's zone if the newest row is in it",
      .help = "time zone of timestamps that lack one: Europe/Berlin, +02:00 or "
              "local",
      .details = "See [Time zones]"

@@ -145,6 +145,12 @@ static void on_table_refusal(void *context, const char *reason) {
     }
 }
 
+/* Excel begins a file with a line such as sep=; */
+static bool names_delimiter(struct qres_cell line) {
+    line = qres_line_unmarked(qres_cell_bare(line));
+    return line.size == strlen("sep=;") && memcmp(line.text, "sep=", 4) == 0;
+}
+
 static int on_table_row(void *context, bool is_text, struct qres_cell header,
                         struct qres_cell cells) {
     struct table_reading *reading = context;
@@ -155,7 +161,7 @@ static int on_table_row(void *context, bool is_text, struct qres_cell header,
         struct qres_cell arrival;
 
         (void)qres_row_next_cell(&cells, ',', &arrival);
-        if (lines_is_footer(&reading->lines, cells)) {
+        if (lines_is_footer(&reading->lines, cells) || names_delimiter(cells)) {
             return QRES_OK;
         }
         reading->has_preamble |= !reading->lines.is_below_names;

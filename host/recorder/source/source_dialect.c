@@ -65,6 +65,11 @@ static void apply_line(struct source_time *time, const char *line) {
     } else if (has_prefix(line, "time ", &value)) {
         (void)snprintf(dialect->time_field, sizeof dialect->time_field, "%s",
                        value);
+    } else if (has_prefix(line, "repeated-hour ", &value)) {
+        (void)scalar_parse_integer(value, 0, INT32_MAX * INT64_C(4),
+                                   &dialect->repeated_s);
+    } else if (strcmp(line, "thousands yes") == 0) {
+        dialect->has_thousands = true;
     } else if (has_prefix(line, "date-order ", &value)) {
         if (!dialect->is_order_given) {
             dialect->date_order = qres_date_order_of_name(value);
@@ -107,7 +112,8 @@ static int open_zone(struct source *source, bool is_new) {
     }
     if (name == NULL) {
         if (is_new && source->part == NULL && !source->type->is_joined &&
-            time_zone_open(&time->zone, "local", &fault) == QRES_OK) {
+            time_zone_open(&time->zone, "local", &fault) == QRES_OK &&
+            time_zone_offset(time->zone, source->lines.clock.now_s) != 0) {
             time->dialect.machine_zone = time->zone;
         }
         return QRES_OK;
@@ -177,6 +183,12 @@ static int print_dialect(const struct source_time *time,
 
     RETURN_IF_ERROR(print_line(text, "time-zone", time->chosen_zone));
     RETURN_IF_ERROR(print_line(text, "time", dialect->time_field));
+    RETURN_IF_ERROR(
+        print_line(text, "thousands", dialect->has_thousands ? "yes" : ""));
+    if (dialect->repeated_s > 0) {
+        RETURN_IF_ERROR(state_file_print(text, "repeated-hour %lld\n",
+                                         (long long)dialect->repeated_s));
+    }
     if (dialect->date_order != QRES_ORDER_NONE) {
         RETURN_IF_ERROR(print_line(text, "date-order",
                                    qres_date_order_name(dialect->date_order)));
@@ -206,7 +218,7 @@ static void note_machine_zone(struct source *source) {
                    (int)sizeof time->chosen_zone - 1,
                    resolve_name("local", target));
     news("%s: reading timestamps without an offset in the zone %s, where the "
-         "first one is the present; the setting time-zone selects another",
+         "newest one is the present; the setting time-zone selects another",
          source->stream.config.name, time->chosen_zone);
 }
 
