@@ -69,7 +69,8 @@ if(NOT QRES_SANITIZE) # as for the other firmware examples
     RESOURCE_LOCK board_library)
 endif()
 
-recorder_tests(peers mqtt mqtt_delivery)
+recorder_tests(peers mqtt mqtt_delivery mqtt_limits)
+long_recorder_test(mqtt_limits mqtt test_mqtt_limits.py 1)
 recorder_tests(peers notification_queue rules)
 recorder_test(uplink_acceptance GROUP firmware ARGS 2)
 sized_recorder_test(uplink.acceptance uplink test_uplink_acceptance.py 8 60)

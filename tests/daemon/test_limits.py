@@ -5,6 +5,7 @@ Usage: test_limits.py BUILD [1] [CASE...]. Prints TAP. With 1, it runs the limit
 are expensive to reach instead of the others.
 """
 
+import fcntl
 import json
 import os
 import re
@@ -14,6 +15,7 @@ import socket
 import subprocess
 import sys
 import threading
+import time
 from collections import Counter
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -22,10 +24,13 @@ from functools import partial
 from typing import NamedTuple
 from urllib.parse import urlencode
 
+from forward_peers import ACCEPT, Mock, forward
 from harness import (
     BUILD,
+    CONTROLLED_DISK,
     COUNT,
     DAY_S,
+    HANG_LIMIT_S,
     INSTANT_SYNC,
     NOON,
     ROOT,
@@ -39,15 +44,35 @@ from harness import (
     wait_until,
 )
 from influx_recorder import Influx, column
-from uplink_devices import UPLINKS, devices, lines, simulate
+from limit_inputs import (
+    await_limit,
+    beside_predictive_device,
+    beside_quiet_device,
+    full_socket,
+    post_frames,
+    predictive_devices,
+    predictive_heartbeat,
+    predictive_links,
+    predictive_rows,
+    predictive_stream,
+    stalled_disk,
+    udp_streams,
+    uplink_log_lines,
+    uplink_series,
+    waiting_datagrams,
+    waiting_frames,
+    waiting_lines,
+)
+from uplink_devices import UPLINKS, devices, simulate
 
 MANUAL = (ROOT / "docs/reference/limits.md").read_text()
 WRITE = "/write?db=home&precision=s"
+PEER = "127.0.0.1:#PORT"
 
 
-def start(node, *options, **variables):
-    return Influx(node, "--max-rate", "1000000", *options,
-                  preload=compile_library(INSTANT_SYNC), **variables)
+def start(node, *options, disk=INSTANT_SYNC, **variables):
+    rate = () if "--max-rate" in options else ("--max-rate", "1000000")
+    return Influx(node, *rate, *options, preload=compile_library(disk), **variables)
 
 
 def form(server, route, **values):
@@ -130,17 +155,28 @@ def many_requests(ask, refusal, own=0):
 
 
 def refused_settings(make):
-    """The limit itself is valid, and a reload with more is refused."""
+    """The limit itself is valid, and a reload with more is refused.
+
+    `make` returns the configuration, or the texts of several files by name. PEER stands
+    for the address of an idle server.
+    """
+
+    def write(folder, files, peer):
+        files = files if isinstance(files, dict) else {"fixed.ini": files}
+        for name, text in files.items():
+            (folder / name).write_text(text.replace(PEER, peer))
 
     def exceed(server, limit, count):
-        path = server.node.folder / "fixed.ini"
-        path.write_text(make(limit))
-        done = run_program("qresd", "--http", "0", "--influx", "yes", "--config", path,
-                           "--show")
-        assert done.returncode == 0, done.stderr
-        path.write_text(make(count))
-        server.process.send_signal(signal.SIGHUP)
-        server.process.wait_for_log("previous configuration stays in effect")
+        folder = server.node.folder
+        with socket.create_server(("127.0.0.1", 0)) as idle:
+            peer = f"127.0.0.1:{idle.getsockname()[1]}"
+            write(folder, make(limit), peer)
+            done = run_program("qresd", "--http", "0", "--influx", "yes", "--config",
+                               "fixed.ini", "--show", cwd=folder)
+            assert done.returncode == 0, done.stderr
+            write(folder, make(count), peer)
+            server.process.send_signal(signal.SIGHUP)
+            server.process.wait_for_log("previous configuration stays in effect")
 
     return exceed
 
@@ -171,7 +207,7 @@ def rule_series(server, limit, count):
 
 def active_alerts(server, limit, count):
     assert server.write(readings(count, "k,d=d{} v=9"), WRITE).status == 204
-    wait_until(lambda: "limit:alerts" in get(server, "/health").get("unprotected", ()))
+    await_limit(server, "alerts")
     assert count_alerts(server, is_active=True) <= limit
 
 
@@ -206,9 +242,8 @@ def named_devices(server, limit, count):
 
 def uplink_devices(server, limit, count):
     frames = [frame for i in range(count) for frame in simulate(30, f"d{i}")]
-    server.ask("POST", "/api/v1/streams/x/samples", lines(frames),
-               {"Content-Type": "text/plain"})
-    wait_until(lambda: "limit:max-devices" in str(get(server, "/health")))
+    post_frames(server, frames)
+    await_limit(server, "max-devices")
     assert len(devices(server.node)) == limit
 
 
@@ -227,13 +262,228 @@ def waiting_queries(server, _, count):
     assert 200 in statuses and statuses <= {200, 503}, statuses
 
 
+def long_text(route, field, make, **others):
+    def exceed(server, limit, count):
+        assert form(server, route, **others, **{field: make(limit)}) in (200, 204)
+        assert form(server, route, **others, **{field: make(count)}) == 400
+
+    return exceed
+
+
+def long_line(server, limit, count):
+    server.process.write("a" * count + "\n")
+    stored = partial(column, server.node, "x.text", "line")
+    wait_until(lambda: "".join(stored()) == "a" * count, stored)
+    assert len(stored()) > 1 and max(map(len, stored())) <= limit
+
+
+def undecided_dates(server, _, count):
+    """Only the last row shows that the day comes first, which is too late."""
+    note, row_count = "n" * 1000, count // 1000
+    text = "".join(f"03/04/2020 10:00:00.{i:06},{i},{note}\n" for i in range(row_count))
+    text = f"time,n,note\n{text}13/04/2020 10:00:00.000000,{row_count},last\n"
+    (server.node.folder / "new").write_text(text)
+    (server.node.folder / "new").replace(server.node.folder / "log")
+    wait_until(lambda: "last" in column(server.node, "x", "note"))
+    refused = [line.split(",")[1] for line in column(server.node, "x.text", "line")]
+    stored = column(server.node, "x", "n")
+    assert refused and refused + stored == [str(i) for i in range(row_count + 1)]
+
+
+# ---- rules, alerts and notifications ------------------------------------------------
+
+
+def refused_series(text):
+    def exceed(server, limit, count):
+        assert dropped(server.write(readings(count, text), WRITE)) == count
+        (rule,) = get(server, "/api/v1/alerts")["rules"]
+        assert rule["firing"] == limit, rule
+
+    return exceed
+
+
+def labelled_metrics(server, limit, count):
+    assert server.write(readings(count, "k,d=d{} v=9"), WRITE).status == 204
+    text = server.ask("GET", "/metrics").text
+    labelled = Counter(re.findall(r"(?m)^(\w+){.*d=d", text))
+    assert labelled["qres_rule_firing"] == max(labelled.values()) == limit, labelled
+
+
+def waiting_samples(server, _, count):
+    """The second condition has no reading yet for the time of the samples."""
+    series, now = max(1, count // 128), int(time.time())
+    each = -(-count // series)
+    assert server.write(f"gate on=1 {now - each - 1}", WRITE).status == 204
+    for first in range(0, series, 100):
+        text = "".join(f"k,d=d{i} v={6 + age} {now - age}\n"
+                       for age in range(each, 0, -1)
+                       for i in range(first, min(series, first + 100)))
+        assert server.write(text, WRITE).status == 204
+    assert server.write(f"gate on=1 {now}", WRITE).status == 204
+    wait_until(lambda: count_alerts(server, is_active=True) == series)
+    assert len(column(server.node, "k", "v")) == series * each
+
+
+def webhook(node):
+    node.peer = Mock()
+    return *HOT, "--notify", "rules", "--webhook", node.peer.url
+
+
+def firings(server, limit, count):
+    minute_ms = int(time.time()) // 60 * 60000
+    text = "".join(f"k v={1 if i % 2 else 9} {minute_ms + i}\n"
+                   for i in range(2 * count))
+    assert server.write(text, "/write?precision=ms").status == 204
+    assert len(column(server.node, "k", "v")) == 2 * count
+    assert server.write("k,d=last v=9").status == 204
+    posts = server.node.peer.lines
+    wait_until(lambda: any("d=last" in each for each in posts)
+               and len(posts) > 2 * limit)
+    kinds = Counter(json.loads(each)["kind"] for each in posts if "d=last" not in each)
+    # The next minute may have begun.
+    assert limit <= kinds["firing"] <= limit + 1, kinds
+
+
+def save_silences(node):
+    node.silence("rule", "k", [f"hot{{d=old{i}}}" for i in range(29990)])
+    return HOT
+
+
+def silences(server, limit, count):
+    saved = len(get(server, "/api/v1/alerts")["silences"])
+    assert server.write(readings(20, "k,d=d{} v=9"), WRITE).status == 204
+    ids = [each["id"] for each in get(server, "/api/v1/alerts")["alerts"]
+           if each["kind"] == "rule"]
+
+    def silence(server, number):
+        return form(server, f"alerts/{ids[min(number, 19)]}/silence", **{"for": "1h"})
+
+    many_requests(silence, 503)(server, limit - saved, count - saved)
+
+
+def running_programs(server, limit, count):
+    """Each program notes its start, and then waits for a lock."""
+    folder = server.node.folder
+
+    def count_starts():
+        return len((folder / "starts").read_text().split())
+
+    (folder / "starts").touch()
+    with (folder / "lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        assert server.write(readings(count, "k,d=d{} v=9"), WRITE).status == 204
+        wait_until(lambda: count_starts() >= limit, count_starts)
+        assert server.write("k,d=calm v=1", WRITE).status == 204
+        assert count_starts() == limit
+    wait_until(lambda: count_starts() >= count, count_starts)
+
+
+def webhook_body(node):
+    (node.folder / "body.json").write_text('{"a":"' + "{{series}}" * 200 + '"}')
+    return *webhook(node), "--webhook-template-file", "body.json"
+
+
+def long_notification(server, _, count):
+    assert server.write(f"k,d={'d' * (count // 200)} v=9", WRITE).status == 204
+    server.process.wait_for_log("the body is too large")
+    assert server.write("k,d=a v=9", WRITE).status == 204
+    wait_until(lambda: any("v{d=a}" in line for line in server.node.peer.lines))
+
+
+# ---- forwarding ---------------------------------------------------------------------
+
+
+def forwarding_target(node):
+    def accept(body):
+        node.batches.append(body.count(b"\n"))
+        return ACCEPT
+
+    node.batches, node.peer = [], Mock(accept)
+    return forward(node.peer.url)
+
+
+def forwarded_batches(server, limit, count):
+    assert server.write(readings(count, "k v=1 {}"), WRITE).status == 204
+    received = server.node.peer.lines
+    wait_until(lambda: sum(line.startswith("k,") for line in received) == count)
+    wait_until(lambda: any(line.startswith("freezer,") for line in received))
+    assert max(server.node.batches) == limit, server.node.batches
+
+
+# ---- HTTP ---------------------------------------------------------------------------
+
+
+def beyond_rate(refusal, *request):
+    """The rate permits a burst of two seconds."""
+
+    def exceed(server, _, count):
+        def is_refused():
+            sent = [send_request(server.port, *request) for _ in range(2 * count)]
+            return refusal in [read_response(each).status for each in sent]
+
+        wait_until(is_refused, "a refusal")
+
+    return exceed
+
+
+def open_requests(line, headers, admission):
+    """Reads leave room for writes. Open writes make the sensor retry."""
+
+    def exceed(server, limit, count):
+        head = f"{line} HTTP/1.1\r\nHost: 127.0.0.1\r\n{headers}\r\n".encode()
+        statuses = Counter()
+        with ExitStack() as stack:
+            for _ in range(count):
+                client = stack.enter_context(
+                    socket.create_connection(("127.0.0.1", server.port), HANG_LIMIT_S))
+                client.sendall(head)
+                statuses[int(client.recv(12)[9:])] += 1
+            assert WRITE in line or server.ask("POST", WRITE, "k v=1").status == 204
+        assert statuses.keys() == {admission, 503}, statuses
+        assert limit - 1 <= statuses[admission] <= limit, statuses  # one is the sensor
+
+    return exceed
+
+
+def unfinished_bodies(server, _, count):
+    size = 60000  # larger bodies would wait
+    head = (f"POST {WRITE} HTTP/1.1\r\nHost: 127.0.0.1\r\n"
+            f"Content-Length: {size}\r\n\r\n")
+    with ExitStack() as stack:
+        address = "127.0.0.1", server.port
+        clients = [stack.enter_context(socket.create_connection(address, HANG_LIMIT_S))
+                   for _ in range(-(-count // size))]
+        for client in clients:
+            client.sendall(head.encode() + b"#" * (size - 1))
+        refused = select.select(clients, [], [], HANG_LIMIT_S)[0]
+        assert refused[0].recv(12) == b"HTTP/1.1 503"
+
+
+def waiting_writes(server, _, count):
+    """Every write that is accepted is stored."""
+    body = readings(100, f'k w=WRITE,n={{0}},s="{"a" * 4000}" {{0}}')
+    with stalled_disk(server):
+        sent = [send_request(server.port, "POST", WRITE,
+                             body.replace("k w=WRITE,", f"k,w={i} "))
+                for i in range(count // len(body))]
+    statuses = [read_response(each).status for each in sent]
+    stored = Counter(column(server.node, "k", "w"))
+    assert 204 in statuses and set(statuses) <= {204, 503}, statuses
+    assert all(stored[str(i)] == 100 for i, each in enumerate(statuses) if each == 204)
+
+
+# ---- the limits ---------------------------------------------------------------------
+
+
 class Limit(NamedTuple):
     name: str
     stated: str  # its words in the manual
     value: int
     exceed: Callable
-    options: tuple[str, ...] = ()
+    options: tuple[str, ...] | Callable = ()  # a function prepares the node first
     is_long: bool = False
+    disk: str = INSTANT_SYNC
+    exit_status: int = 0
 
 
 def numbered(count, text):
@@ -242,6 +492,11 @@ def numbered(count, text):
 
 HOT = ("--rule", "hot: k:v > 5")
 FAILING = (*HOT, "--exec", "/bin/false")
+GATED = ("--rule", "hot: k:v > 5 and gate:on > 0")
+RADIO = ("--post", "x", *UPLINKS)
+UPGRADE = ("Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+           f"Sec-WebSocket-Key: {'A' * 22}==\r\n")
+EXPECT = "Expect: 100-continue\r\nContent-Length: 10\r\n"
 LIMITS = (
     Limit("series", "`max-series`", 100, many_lines("k,d=d{} v=1", own=1),
           ("--max-series", "100")),
@@ -272,13 +527,13 @@ LIMITS = (
     Limit("connections", "320", 320, idle_connections),
     Limit("queries", "128 requests", 132, waiting_queries),
     Limit("uplink_devices", "`max-devices`", 5, uplink_devices,
-          ("--post", "x", *UPLINKS, "--max-devices", "x=5")),
+          (*RADIO, "--max-devices", "x=5")),
     Limit("configured_rules", "Rules | 1,000", 1000, repeated("rule = r{}: k:v > 1")),
     Limit("configured_streams", "Streams | 1,000", 1000,
           repeated("[stream s{}]\npost = yes")),
-    Limit("targets", "14 in all", 14, repeated("webhook = http://127.0.0.1:9/{}")),
+    Limit("targets", "14 in all", 14, repeated(f"webhook = http://{PEER}/{{}}")),
     Limit("forwarding", "Forwarding targets | 8", 8,
-          repeated("forward = http://127.0.0.1:9/{}")),
+          repeated(f"forward = http://{PEER}/{{}}")),
     Limit("rule_name", "64 bytes", 64,
           refused_settings(lambda n: f"rule = {'r' * n}: k:v > 1\n")),
     Limit("rule_tags", "16 tags", 16,
@@ -289,6 +544,90 @@ LIMITS = (
     Limit("pins", "Pinned charts | 24", 24, many_requests(
         lambda server, i: form(server, "pins", view=f"v{i}", title="t"), 409)),
     Limit("past_alerts", "Past alerts | 1,000", 1000, past_alerts, HOT),
+    Limit("rule_hours", "32 ranges of hours", 32, refused_settings(
+        lambda n: "rule = r: k:v > 1 during "
+        + ",".join(f"{i // 2:02}:{i % 2 * 3}0-{i // 2:02}:{i % 2 * 3}5"
+                   for i in range(n)) + "\n")),
+    Limit("predictors", "Predictors | 64", 64, refused_settings(
+        lambda n: readings(n, "predictor = x:c{}=g") + "\n[stream x]\npost = yes\n")),
+    Limit("settings_line", "Line of the file | 1 MiB", 1 << 20,
+          refused_settings(lambda n: "#" * (n - 1) + "\n")),
+    Limit("template", "webhook | 8,192", 8192, refused_settings(lambda n: {
+        "body": f'"{"a" * (n - 2)}"',
+        "fixed.ini": f"webhook = http://{PEER}/\nwebhook-template-file = body\n"})),
+    Limit("forward_url", "URLs of 512 bytes", 512, refused_settings(
+        lambda n: "forward = " + f"http://{PEER}/".ljust(n, "a") + "\n")),
+    Limit("site", "site names of 63", 63,
+          refused_settings(lambda n: f"site = {'s' * n}\n")),
+    Limit("topic_bytes", "1,024 bytes, 32 wildcards", 1024, refused_settings(
+        lambda n: f"mqtt = mqtt://{PEER}\n[stream x]\ntopic = {'a' * n}\n")),
+    Limit("wildcards", "1,024 bytes, 32 wildcards", 32, refused_settings(
+        lambda n: f"mqtt = mqtt://{PEER}\n[stream x]\ntopic = a{'/+' * n}\n")),
+    Limit("client_id", "Client ID | 64 bytes", 64, refused_settings(
+        lambda n: f"mqtt = mqtt://{PEER}\nmqtt-client-id = {'c' * n}\n"
+        "[stream x]\ntopic = a\n")),
+    Limit("rule_text", "1,000 bytes each", 1000, long_text(
+        "rules", "expression", lambda n: "k:v >".ljust(n - 1) + "1", name="r")),
+    Limit("device_name", "100 bytes for a name", 100,
+          long_text("devices", "name", lambda n: "n" * n, stream="k", key="d=a")),
+    Limit("other_line", "65,536 bytes", 65536, long_line, ("--stdin", "x")),
+    Limit("undecided_dates", "dates is open | 4 MiB", 4 << 20, undecided_dates,
+          ("--follow", "x=log")),
+    Limit("similar_series", "32 with the same stream", 32,
+          refused_series("k,d=d{} v=9"), (*HOT, "--max-series", "1")),
+    Limit("refused_series", "up to 256 others", 256, refused_series("k,t{}=a v=9"),
+          (*HOT, "--max-series", "1")),
+    Limit("metrics", "`/metrics` | 1,000 each", 1000, labelled_metrics, HOT),
+    Limit("waiting_samples", "128 per series", 128, waiting_samples, GATED),
+    Limit("firings", "30 per minute", 30, firings, webhook, True),
+    Limit("programs", "`exec` programs | 16", 16, running_programs,
+          (*HOT, "--notify", "rules", "--exec",
+           "sh -c 'echo 1 >>starts; flock -s lock true' sh")),
+    Limit("webhook_body", "Body of a webhook | 32,768", 32768, long_notification,
+          webhook_body),
+    Limit("batch", "5,000 rows of one stream", 5000, forwarded_batches,
+          forwarding_target),
+    Limit("write_rate", "`max-rate` per token", 20,
+          beyond_rate(503, "POST", WRITE, "k v=1"), ("--max-rate", "20")),
+    Limit("read_rate", "`max-rate` per token", 20, beyond_rate(429, "GET", "/api"),
+          ("--max-rate", "20")),
+    Limit("refusal_rate", "`Origin` | 100", 100,
+          beyond_rate(429, "GET", "/api", None, {"Host": "wrong.invalid"})),
+    Limit("other_body", "Other bodies | 256 KiB", 256 << 10,
+          refused_request(413, lambda n: ("GET", "/health", "a" * n))),
+    Limit("all_bodies", "Twice `max-body`", 2 << 20, unfinished_bodies,
+          ("--max-body", "1M")),
+    Limit("requests", "in progress | 256", 256,
+          open_requests(f"POST {WRITE}", EXPECT, 100)),
+    Limit("reads", "192 reads", 192, open_requests("POST /query", EXPECT, 100)),
+    Limit("websockets", "128 WebSockets", 128,
+          open_requests("GET /api/v1/events", UPGRADE, 101)),
+    Limit("udp_buffer", "in the socket | 2 MiB", 2 << 20, full_socket, udp_streams,
+          exit_status=3),
+    Limit("waiting_lines", "1 MiB per source", 1 << 20, waiting_lines, ("--stdin", "x"),
+          disk=CONTROLLED_DISK),
+    Limit("uplink_series", "Uplink series | `max-series`", 20,
+          beside_quiet_device(uplink_series), (*RADIO, "--max-series", "20")),
+    Limit("uplink_log", "20 per minute", 20, beside_quiet_device(uplink_log_lines),
+          RADIO),
+    Limit("heartbeat", "heartbeats up to 65,536", 65536,
+          beside_predictive_device(predictive_heartbeat), predictive_stream),
+    Limit("links", "Predictive links | 64", 64,
+          beside_predictive_device(predictive_links), predictive_stream, True),
+    Limit("predictive_devices", "Predictive devices | 1,000", 1000,
+          beside_predictive_device(predictive_devices), predictive_stream, True),
+    Limit("predictive_rows", "digest | 32 MiB", 32 << 20,
+          beside_predictive_device(predictive_rows), predictive_stream, True),
+    Limit("device_frames", "2,048 per device", 2048, waiting_frames(1), RADIO, True),
+    Limit("waiting_frames", "schema | 16,384", 16384, waiting_frames(20), RADIO, True),
+    Limit("waiting_datagrams", "32 MiB for UDP", 32 << 20,
+          waiting_datagrams("{}{}"), udp_streams, True, CONTROLLED_DISK, 3),
+    Limit("measurement_datagrams", "for all measurements", 32 << 20,
+          waiting_datagrams('m{},d=a s="{}"'), udp_streams, True, CONTROLLED_DISK, 3),
+    Limit("waiting_writes", "for all measurements", 32 << 20, waiting_writes, (), True,
+          CONTROLLED_DISK),
+    Limit("all_samples", "65,536 in all", 65536, waiting_samples, GATED, True),
+    Limit("silences", "silences | 30,000", 30000, silences, save_silences, True),
     Limit("names", "Device names | 5,000", 5000, many_requests(
         lambda server, i: form(server, "devices", stream="k", key=f"d={i}", name="n"),
         409), is_long=True),
@@ -313,10 +652,12 @@ LIMITS = (
 def go_beyond(limit, node):
     assert limit.stated in MANUAL, "the manual does not state this limit"
     (node.folder / "fixed.ini").write_text("")
-    server = start(node, "--config", "fixed.ini", *limit.options)
+    options = limit.options(node) if callable(limit.options) else limit.options
+    server = start(node, "--config", "fixed.ini", *options, disk=limit.disk)
     with quiet_sensor(server) as sent:
         limit.exceed(server, limit.value, -(-limit.value * 6 // 5))
-    server.stop()
+    server.process.terminate()
+    assert node.end(server.process) == limit.exit_status, node.said
     assert column(node, "freezer", "t") == sent
 
 

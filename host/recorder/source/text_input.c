@@ -14,6 +14,9 @@
 #define PROBED_READS   8 /* so that a boot banner does not hide envelopes */
 #define DAY_S          86400
 
+/* Bytes that a source may have waiting, however much other sources send. */
+#define OWN_SHARE_SIZE ((size_t)1 << 20)
+
 static void note_columns(struct source *source) {
     if (source->lines.columns != 0) {
         source->stream.stats.columns = source->lines.columns;
@@ -149,6 +152,7 @@ static void suggest_uplinks(struct source *source, const char *bytes,
 bool source_is_full(const struct source *source) {
     return stream_is_full(&source->stream) ||
            (source->measurements.row_count != 0 &&
+            source->stream.upstream_size > OWN_SHARE_SIZE &&
             source_set_is_full(source->set));
 }
 
