@@ -303,7 +303,7 @@ def the_newest_row_of_a_backlog_shows_the_zone(node):
         rows = [{"time": f"{each.astimezone(zone):%F %T}", "id": "a", "v": 1}
                 for each in times]
         csv = "time,id,v\n" + "".join(f"{row['time']},a,1\n" for row in rows)
-        for kind, text in (("c", csv), ("j", json_lines(rows)), ("a", json.dumps(rows))):
+        for kind, text in ("c", csv), ("j", json_lines(rows)), ("a", json.dumps(rows)):
             stream = name + kind
             process = node.start("--stdin", stream, "--key", f"{stream}=id",
                                  TZ="America/Chicago")
