@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-#define SIGNATURE_MIN 4
+#define SIGNATURE_MIN 8 /* no file of these formats is shorter */
 
 /* It would pass as a text table. Restored text has its file's name too. */
 static bool is_failed_copy(const char *name, size_t size) {
