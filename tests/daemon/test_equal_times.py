@@ -119,6 +119,18 @@ def copies_and_restores_keep_them(node):
         assert stored(node) == wanted
 
 
+def a_restore_adds_a_deleted_reading_to_another(node):
+    backup = node.folder / "backup"
+    record(node, (0, 1, 5))
+    assert node.qres("backup", "--state", node.state, backup).returncode == 0
+    result(node.state, "DELETE FROM x")
+    record(node, (0, 5, 1))
+    for count in 1, 0:
+        done = node.qres("restore", "--state", node.state, backup, "x")
+        assert f"restored {count} row(s)" in done.stdout + done.stderr, done
+        assert stored(node) == [("5", "1"), ("1", "5")]
+
+
 def a_receiving_recorder_keeps_them(node):
     central = Site(node, "central").start()
     options = forward(central.url)
@@ -152,6 +164,7 @@ CASES = (
     a_point_leaves_one_value_of_its_fields,
     rollups_of_several_segments_add_up,
     copies_and_restores_keep_them,
+    a_restore_adds_a_deleted_reading_to_another,
     a_receiving_recorder_keeps_them,
     a_database_gets_them_a_nanosecond_apart,
 )

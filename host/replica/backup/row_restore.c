@@ -16,6 +16,7 @@
 #include "directories.h"
 #include "expected_files.h"
 #include "hour_rollup.h"
+#include "qres/hash.h"
 #include "release_guard.h"
 #include "replica_backup_private.h"
 #include "rollup_list.h"
@@ -334,25 +335,61 @@ static void free_present_rows(struct present_rows *rows) {
 
 /* ---- series ------------------------------------------------------------- */
 
+/* Checksums are linear, so exchanged values would cancel without a product. */
+#define DIGEST_FACTOR UINT64_C(0x9e3779b97f4a7c15)
+
 struct series_restore {
     struct series_scan *saved;
     struct series_scan *live;
     const struct series_row *next_live;
     int64_t time_ns;
-    struct present_rows keys; /* of the live rows at that time */
+    struct present_rows keys;     /* of the live rows at that time */
+    struct present_rows readings; /* their digests */
     struct row_delivery delivery;
 };
+
+/* Covers the key and the values, in any order of the fields. */
+static struct qres_cell digest_reading(const struct series_row *row,
+                                       uint64_t *digest) {
+    *digest = (uint64_t)qres_crc32c(0, row->key.text, row->key.size) << 32;
+    for (size_t i = 0; i < row->field_count; i++) {
+        const struct series_field *field = &row->fields[i];
+        struct qres_cell value = {(const uint8_t *)&field->value.natural,
+                                  sizeof field->value.natural};
+        uint32_t sum =
+            qres_crc32c(field->value.type, field->name.text, field->name.size);
+
+        value = field->value.type == SERIES_STRING ? field->value.text : value;
+        if (field->value.type != SERIES_NULL) {
+            *digest ^= qres_crc32c(sum, value.text, value.size) * DIGEST_FACTOR;
+        }
+    }
+    return (struct qres_cell){(const uint8_t *)digest, sizeof *digest};
+}
+
+/* Another reading of the same time does not stand for a deleted one. */
+static bool take_live_row(struct series_restore *series,
+                          const struct series_row *row) {
+    return series_row_class(row) == CLASS_READING
+               ? take_present_row(&series->readings,
+                                  digest_reading(row, &(uint64_t){0}))
+               : take_present_row(&series->keys, row->key);
+}
 
 static int find_live_keys(struct series_restore *series, int64_t time_ns,
                           struct fault *fault) {
     if (time_ns != series->time_ns) {
         free_present_rows(&series->keys);
+        free_present_rows(&series->readings);
         series->time_ns = time_ns;
     }
     while (series->next_live != NULL && series->next_live->time_ns <= time_ns) {
         if (series->next_live->time_ns == time_ns) {
             RETURN_IF_ERROR(
                 add_present_row(&series->keys, series->next_live->key));
+            RETURN_IF_ERROR(add_present_row(
+                &series->readings,
+                digest_reading(series->next_live, &(uint64_t){0})));
         }
         RETURN_IF_ERROR(
             series_scan_next(series->live, &series->next_live, fault));
@@ -362,11 +399,10 @@ static int find_live_keys(struct series_restore *series, int64_t time_ns,
 
 static int deliver_missing_rows(struct stream_restore *work,
                                 struct series_restore *series) {
-    static const struct name_table no_fields;
     struct row_restore *all = work->all;
     struct fault *fault = work->fault;
-    struct series_filter filter = {.from_ns = all->range.first,
-                                   .to_ns = ns_add(all->range.last, 1)};
+    const struct series_filter filter = {.from_ns = all->range.first,
+                                         .to_ns = ns_add(all->range.last, 1)};
     const struct series_row *row;
 
     RETURN_IF_ERROR(series_scan_open(&series->saved, all->source, work->stream,
@@ -382,13 +418,12 @@ static int deliver_missing_rows(struct stream_restore *work,
             STATE_PATH(SUMMARY_MARK_PATH, all->state, work->target), fault));
     }
     memcpy(series->delivery.stream, work->target, sizeof work->target);
-    filter.fields = &no_fields;
     RETURN_IF_ERROR(series_scan_open(&series->live, all->state, work->target,
                                      &filter, fault));
     RETURN_IF_ERROR(series_scan_next(series->live, &series->next_live, fault));
     while (row != NULL) {
         RETURN_IF_ERROR(find_live_keys(series, row->time_ns, fault));
-        if (take_present_row(&series->keys, row->key)) {
+        if (take_live_row(series, row)) {
             all->present_count++;
         } else if (skip_expired_hour(work, row->key, row->time_ns)) {
             work->skipped_row_count++;
@@ -410,6 +445,7 @@ static int restore_series_rows(struct stream_restore *work) {
     series_scan_close(series.saved);
     series_scan_close(series.live);
     free_present_rows(&series.keys);
+    free_present_rows(&series.readings);
     return row_delivery_close(&series.delivery, work->fault);
 }
 
