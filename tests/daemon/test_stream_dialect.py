@@ -190,6 +190,26 @@ def row_times(node):
         assert read(node, stream, "state") == list(zip(TIMES, range(5), strict=False))
 
 
+def long_arrays(node):
+    times = [START + timedelta(seconds=i) for i in range(3000)]
+    rows = [{"id": "a,}", "n": i, "taken": f"{each:%FT%TZ}"}
+            for i, each in enumerate(times)]
+    forms = {"line": json.dumps(rows), "indented": json.dumps(rows, indent=2),
+             "elements": "[" + ",\n".join(map(json.dumps, rows)) + "]"}
+    expected = list(zip(times, range(3000), strict=True))
+    for name, text in forms.items():
+        assert pipe(node, name, text)[0] == 0
+        assert read(node, name, "n") == expected, name
+        for end, stop in ((70000, node.shut_down), (140000, node.crash),
+                          (None, node.shut_down)):
+            with open(node.folder / name, "a") as file:
+                file.write(f"{text}\n"[file.tell():end])
+            process = node.start("--follow", f"{name}_f={name}")
+            node.wait_for(lambda: node.stream_status().get("rows_safe"))
+            stop(process)
+        assert read(node, f"{name}_f", "n") == expected, name
+
+
 def the_repeated_hour(node):
     def rows(minutes, order):
         times = [datetime(2025, 10, 25, 22, tzinfo=UTC) + timedelta(minutes=each)
@@ -397,6 +417,7 @@ CASES = (
     encodings,
     a_followed_file_in_utf16_survives_restarts,
     row_times,
+    long_arrays,
     the_repeated_hour,
     later_rows_decide_the_order_of_dates,
     two_readings_are_refused_until_one_is_known,

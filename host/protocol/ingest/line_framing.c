@@ -178,12 +178,13 @@ static bool ends_hidden_row(const struct lines *lines, const uint8_t *text,
 static bool opens_object(struct lines *lines, const uint8_t *text, size_t end) {
     struct qres_cell line = qres_line_unmarked((struct qres_cell){text, end});
     struct topic_line parts = {.payload = line};
-    bool is_array =
-        lines->put_series != NULL && line.size != 0 && line.text[0] == '[' &&
-        qres_cell_is_blank((struct qres_cell){line.text + 1, line.size - 1});
+    bool is_array = lines->put_series != NULL && line.size != 0 &&
+                    line.text[0] == '[' &&
+                    (qres_cell_is_blank(qres_cell_after(line, 1)) ||
+                     json_begins(line, "[{"));
 
     if (line.size == 0 || lines->is_fragment ||
-        line.text[line.size - 1] == '}' ||
+        (line.text[line.size - 1] == '}' && !is_array) ||
         (line.text[0] != '{' && !is_array &&
          (lines->put_series == NULL ||
           memchr(line.text, '{', line.size) == NULL ||
@@ -224,6 +225,34 @@ static bool find_object_end(struct line_framing *framing, const uint8_t *text,
         *end = framing->restart != 0 ? framing->restart : framing->last_break;
     }
     return true;
+}
+
+/*
+ * The offset of the last comma between the objects of an array that is too long
+ * for a line; otherwise 0.
+ */
+static size_t find_array_split(const struct lines *lines, const uint8_t *text,
+                               size_t size) {
+    struct json_scanner scanner = {0};
+    size_t split = 0;
+
+    if (size < LINE_MOST || lines->put_series == NULL ||
+        lines->put_raw != NULL) {
+        return 0;
+    }
+    scanner.input = qres_line_unmarked((struct qres_cell){text, LINE_MOST});
+    if (json_token_next(&scanner).kind != JSON_TOKEN_ARRAY) {
+        return 0;
+    }
+    while (json_token_value(&scanner).kind == JSON_TOKEN_OBJECT) {
+        struct json_token comma = json_token_next(&scanner);
+
+        if (comma.kind != JSON_TOKEN_COMMA) {
+            break;
+        }
+        split = (size_t)(comma.span.text - text);
+    }
+    return split;
 }
 
 /* ---- lines --------------------------------------------------------------- */
@@ -324,13 +353,43 @@ static int parse_line(struct lines *lines, uint8_t *text, size_t size,
                : result;
 }
 
+/*
+ * Parses the first objects of a long array. The comma after them ends their
+ * array, and then begins that of the others, so all offsets stay valid.
+ */
+static int parse_array_part(struct lines *lines, size_t *from,
+                            const char *time) {
+    uint8_t *line = lines->begun.data + *from;
+    size_t rest = lines->begun.size - *from;
+    size_t split = find_array_split(lines, line, rest);
+    int result;
+
+    if (split == 0) {
+        return QRES_OK;
+    }
+    lines->framing =
+        (struct line_framing){.ends_in_lf = lines->framing.ends_in_lf};
+    lines->line_at =
+        lines->read - line_input_size(lines, (struct qres_cell){line, rest});
+    line[split] = ']';
+    result = parse_line(lines, line, split + 1, time);
+    line[split] = '[';
+    lines->continues_array = true;
+    *from += split;
+    return result;
+}
+
 /* Parses the complete lines in lines->begun and removes them. */
 static int parse_lines(struct lines *lines, bool gives_up, const char *time) {
     struct qres_buffer *begun = &lines->begun;
     size_t from = 0;
     size_t size = 0;
-    int result = QRES_OK;
+    int result;
 
+    if (lines->continues_array && begun->size != 0 && begun->data[0] == ',') {
+        begun->data[0] = '['; /* a followed file has been resumed there */
+    }
+    result = parse_array_part(lines, &from, time);
     while (result == QRES_OK && skip_zeros(lines, &from) &&
            find_line(lines, begun->data + from, begun->size - from, gives_up,
                      &size)) {
@@ -343,6 +402,7 @@ static int parse_lines(struct lines *lines, bool gives_up, const char *time) {
             lines->read - line_input_size(lines, (struct qres_cell){
                                                      line, begun->size - from});
         from += size + (size < LINE_MOST);
+        lines->continues_array = false;
         result = parse_line(lines, line, size, time);
     }
     begun->size = result == QRES_OK ? begun->size - from : 0;

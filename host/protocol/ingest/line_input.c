@@ -84,6 +84,7 @@ static int survey_zone(struct lines *lines, struct qres_cell text,
                           .options = &options,
                           .put_series = drop_trial_series,
                           .clock = lines->clock,
+                          .input = {.chunk = text},
                           .preamble = {.is_open = true},
                           .by_name = lines->by_name};
     int result;
@@ -91,9 +92,10 @@ static int survey_zone(struct lines *lines, struct qres_cell text,
     options.dialect = &dialect;
     options.readings_path = NULL;
     dialect.machine_zone = NULL;
-    result = lines_take(&trial, (const char *)text.text, text.size, time);
+    result = line_framing_take(&trial, text, time);
     if (result == QRES_OK) {
-        result = lines_settle(&trial, true, time);
+        trial.input = (struct line_input){0};
+        result = line_framing_end(&trial, time);
     }
     lines_free(&trial);
     stream_dialect_check_zone(lines->options->dialect, &dialect.local,
@@ -147,7 +149,8 @@ static int parse_chunk(struct lines *lines, struct qres_cell text,
     struct line_input *input = &lines->input;
     struct stream_dialect *dialect = lines->options->dialect;
     bool is_batch =
-        text.size > 1 && memchr(text.text, '\n', text.size - 1) != NULL;
+        text.size >= BACKLOG_SIZE ||
+        (text.size > 1 && memchr(text.text, '\n', text.size - 1) != NULL);
     int result;
 
     dialect->is_surveyed &=

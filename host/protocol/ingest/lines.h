@@ -277,8 +277,9 @@ struct lines {
     bool is_established;  /* the table has names or is mostly numbers */
     bool has_time; /* the last row had its own, likely in `time_format` */
     char time_format[QRES_MOMENT_FORMAT_SIZE];
-    bool makes_series;   /* also without a key */
-    bool is_below_names; /* the text being put is a units row or the like */
+    bool continues_array; /* `begun` has the rest of a long JSON array */
+    bool makes_series;    /* also without a key */
+    bool is_below_names;  /* the text being put is a units row or the like */
     /* An earlier run counted the last header as a row; the caller resets it. */
     bool header_was_row;
     /* The line that ends next lacks its start or its end, so it is text. */

@@ -22,7 +22,8 @@ enum { SAVED_FLAGS, SAVED_SEPARATOR, SAVED_NAMED_SEPARATOR, SAVED_NAMED_COUNT };
 #define FLAG_ESTABLISHED   2u
 #define FLAG_PAIRS         4u
 #define FLAG_PADDED        8u
-#define LAYER_SHIFT        4 /* the bits from here on have the text layer */
+#define FLAG_ARRAY         16u
+#define LAYER_SHIFT        5 /* the bits from here on have the text layer */
 
 static bool is_units_row(struct qres_cell line) {
     return qres_line_has_units(
@@ -52,6 +53,7 @@ int lines_save_names(const struct lines *lines, struct qres_buffer *out) {
                      (lines->is_established ? FLAG_ESTABLISHED : 0) |
                      (lines->sends_pairs ? FLAG_PAIRS : 0) |
                      (lines->width != 0 ? FLAG_PADDED : 0) |
+                     (lines->continues_array ? FLAG_ARRAY : 0) |
                      (unsigned)lines->input.layer.kind << LAYER_SHIFT;
     size_t from = out->size;
     char state[STATE_SIZE];
@@ -133,6 +135,7 @@ int lines_resume(struct lines *lines, struct qres_cell names) {
         (numbers[SAVED_FLAGS] & FLAG_LINE_PROTOCOL) != 0;
     lines->is_established = (numbers[SAVED_FLAGS] & FLAG_ESTABLISHED) != 0;
     lines->sends_pairs = (numbers[SAVED_FLAGS] & FLAG_PAIRS) != 0;
+    lines->continues_array = (numbers[SAVED_FLAGS] & FLAG_ARRAY) != 0;
     lines->width = (numbers[SAVED_FLAGS] & FLAG_PADDED) != 0 ? cells : 0;
     if (numbers[SAVED_FLAGS] >> LAYER_SHIFT <= TEXT_LAYER_UTF16BE) {
         lines->input.layer.kind =
