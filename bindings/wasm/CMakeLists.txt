@@ -32,6 +32,7 @@ set(wasm_flags --target=wasm32-wasi -nostdlibinc
   -fno-vectorize -fno-slp-vectorize
   -ffile-prefix-map=${root}/= -ffunction-sections -fdata-sections
   -D_POSIX_C_SOURCE=200809L -D_FILE_OFFSET_BITS=64 -DF_WRLCK=1 -DF_SETLK=6
+  -DF_SETLKW=7
   -DF_DUPFD_CLOEXEC=1030 -D_Thread_local= -DQRES_COMPUTED_TABLES
   -DQRES_SMALL -DMODEL_WORDS=0
   -I${CMAKE_CURRENT_SOURCE_DIR}/port -I${CMAKE_CURRENT_SOURCE_DIR}/c
