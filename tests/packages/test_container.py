@@ -488,7 +488,7 @@ def addon_restarts_a_crashed_recorder(engine):
     engine.process.wait_for_log(r"(?s)status 137; restarting.*listening on")
     assert write(TOKEN, 2) == 204 and values(TOKEN) == [1, 2]
     engine.send(signal.SIGHUP)
-    engine.process.wait_for_log(r"(?s)reloading.*listening on")
+    engine.process.wait_for_log(r"(?s)reloading.*recording to")
     engine.stop()
     assert engine.process.log.count("restarting") == 1, engine.process.log
 
