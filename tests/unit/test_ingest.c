@@ -60,6 +60,8 @@ static const struct {
     const char *rows;
 } forms[] = {
     {"commas", "a,b\n1,2\n3,4\n", "time,a,b|NOW,1,2\ntime,a,b|NOW,3,4\n"},
+    {"a row of only delimiters", "a,b\n1,2\n,\n",
+     "time,a,b|NOW,1,2\ntext|NOW,\",\"\n"},
     {"no names", "1;2,5\n", "time,c1,c2|NOW,1,2.5\n"},
     {"decimal commas between semicolons", "a;b\n1,234;-2,5\n1,2,3;x,5\n",
      "time,a,b|NOW,1.234,-2.5\ntime,a,b|NOW,\"1,2,3\",\"x,5\"\n"},

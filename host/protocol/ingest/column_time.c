@@ -555,7 +555,7 @@ int column_time_check_date(struct lines *lines, struct qres_cell row) {
     size_t position;
 
     if (!order->has_time || order->positions.count == 0) {
-        return QRES_OK;
+        return lines_is_footer(lines, row) ? QRES_E_END : QRES_OK;
     }
     position = order->combined.count != 0 ? order->combined.columns[0]
                                           : order->positions.items[0];

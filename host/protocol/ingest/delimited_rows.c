@@ -120,7 +120,11 @@ bool lines_is_footer(const struct lines *lines, struct qres_cell line) {
                                          .separator = lines->separator,
                                          .leads_with_value = true};
 
-    return lines->order.has_time && qres_line_is_footer(&dialect, line);
+    /* Without timestamps, only a total's numbers would tell it from a row. */
+    return lines->order.has_time
+               ? qres_line_is_footer(&dialect, line)
+               : lines->columns > 1 &&
+                     qres_cell_has_only(line, QRES_SEPARATORS " \"");
 }
 
 /* ---- rows ---------------------------------------------------------------- */

@@ -346,7 +346,7 @@ QRES_MUST_CHECK int lines_end_row(struct lines *lines);
 static inline bool lines_quotes_strings(const struct lines *lines) {
     return lines->is_json && lines->has_quoted_strings;
 }
-/* Whether a line is a total, comment or the like in a table with timestamps. */
+/* Whether a line is a separator row, a total or the like of the table. */
 bool lines_is_footer(const struct lines *lines, struct qres_cell line);
 /* The bytes of the input from an offset such as `line_at` to its end. */
 uint64_t lines_size_since(const struct lines *lines, uint64_t offset);
