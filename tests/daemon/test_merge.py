@@ -684,6 +684,9 @@ def copied_row_groups_give_the_same_table(root):
         action = draw.choice([
             "b.csv --update", "b.csv --replace", "b.csv --update --sort", "--unique",
             f"--delete --from {stamp(first)} --to {stamp(first + 1600)}"])
+        # Without a range, one new row may not replace two of its time.
+        if action.endswith("--replace") and len({*lines}) < len(lines):
+            action += f" --from {stamp(first)} --to {stamp(first + 12)}"
         whole = merge(root, f"a.qres {action} --level archive -fo whole.qres")
         before = (root / "a.qres").read_bytes()
         report = merge(root, f"a.qres {action}")
