@@ -36,6 +36,7 @@ endforeach()
 # Debian's packages provide NumPy and venv only to Debian's interpreter, which
 # need not be the first on PATH.
 if(EXISTS /etc/debian_version AND EXISTS /usr/bin/python3)
+  unset(Python3_EXECUTABLE) # as joined_sources.cmake may have found it
   set(Python3_EXECUTABLE /usr/bin/python3 CACHE FILEPATH "Python of the tests")
 endif()
 find_package(Python3 COMPONENTS Interpreter)
