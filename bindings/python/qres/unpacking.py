@@ -59,7 +59,7 @@ def file_format(path: str, name: str) -> str:
         return "table"
     with open(path, "rb") as file:
         first = file.read(SIGNATURE_SIZE)
-    if len(first) < 8 and (COLUMNAR_NAME.search(name) or PACKED_NAME.search(name)
+    if len(first) < 5 and (COLUMNAR_NAME.search(name) or PACKED_NAME.search(name)
                            or name.lower().endswith(".zip")):
         raise DataError(f"{name}: the file is empty or truncated; restore or remove it")
     if (kind := match_signature(first)) != "zip":

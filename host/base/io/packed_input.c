@@ -8,18 +8,21 @@
 #include "input.h"
 #include "native_only.h"
 #include "output_name.h"
+#include "qres/file.h"
 
 #include <string.h>
 
-#define SIGNATURE_MIN 8 /* no file of these formats is shorter */
+#define SIGNATURE_MIN 4
 
 /* It would pass as a text table. Restored text has its file's name too. */
 static bool is_failed_copy(const char *name, size_t size) {
     struct platform_status status;
 
-    return size < SIGNATURE_MIN && name != NULL &&
-           path_has_extension(
-               name, ".qres .parquet .pq .arrow .feather .zip .zst .xz .bz2") &&
+    return name != NULL &&
+           ((size < QRES_MAGIC_SIZE && path_has_extension(name, ".qres")) ||
+            (size < SIGNATURE_MIN &&
+             path_has_extension(
+                 name, ".parquet .pq .arrow .feather .zip .zst .xz .bz2"))) &&
            (platform_stat(name, &status) != 0 || status.size == size);
 }
 
