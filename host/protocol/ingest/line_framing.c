@@ -355,12 +355,12 @@ static int parse_line(struct lines *lines, uint8_t *text, size_t size,
 
 /*
  * Parses the first objects of a long array. The comma after them ends their
- * array, and then begins that of the others, so all offsets stay valid.
+ * array, and then begins that of the others at `from`, so offsets stay valid.
  */
 static int parse_array_part(struct lines *lines, size_t *from,
                             const char *time) {
-    uint8_t *line = lines->begun.data + *from;
-    size_t rest = lines->begun.size - *from;
+    uint8_t *line = lines->begun.data;
+    size_t rest = lines->begun.size;
     size_t split = find_array_split(lines, line, rest);
     int result;
 
@@ -375,7 +375,7 @@ static int parse_array_part(struct lines *lines, size_t *from,
     result = parse_line(lines, line, split + 1, time);
     line[split] = '[';
     lines->continues_array = true;
-    *from += split;
+    *from = split;
     return result;
 }
 
