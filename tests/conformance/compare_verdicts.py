@@ -37,9 +37,11 @@ def run_target(folder: Path, name: str) -> None:
     command = [target.compiler, "-std=c11", *target.flags, "-ffunction-sections",
                "-D_POSIX_C_SOURCE=200809L", "-D_FILE_OFFSET_BITS=64",
                "-DQRES_CHECKED", f"-I{TOP}/include",
-               f"-I{sodium}/include", *(f"-I{TOP}/host/{room}" for room in ROOMS)]
+               f"-I{TOP}/host/base/os", f"-I{sodium}/include",
+               *(f"-I{TOP}/host/{room}" for room in ROOMS)]
     sources = [path for room in ROOMS for path in sorted((TOP / "host" / room).glob("*.c"))
                if not path.stem.endswith("_windows")]
+    sources.append(TOP / "host/base/os/secret_file.c")
     subprocess.run([*command, "-c", *platforms.core_sources(), *sources], cwd=folder,
                    check=True)
     for test in TESTS:

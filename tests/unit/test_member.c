@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "fault.h"
+#include "secret_file.h"
 #include "swarm_crypto.h"
 
 enum { NODES = 12 };

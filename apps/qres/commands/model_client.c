@@ -14,7 +14,7 @@
 
 #include "base_collections.h"
 #include "base_json.h"
-#include "swarm_crypto.h"
+#include "secret_file.h"
 #include "swarm_model.h"
 #include "wall_clock.h"
 

@@ -8,7 +8,7 @@
 #include "hook.h"
 #include "recorder_config_private.h"
 #include "remote_settings.h"
-#include "swarm_crypto.h"
+#include "secret_file.h"
 
 /* Unlike a token file it is not refused, because release 0.4 accepted it. */
 static void warn_if_mode(const char *key, const char *path, mode_t mask) {

@@ -20,6 +20,7 @@
 #include "recorder_source.h"
 #include "recorder_stream.h"
 #include "rule_set.h"
+#include "secret_file.h"
 
 struct forecast_sharing;
 

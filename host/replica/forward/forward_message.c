@@ -8,7 +8,7 @@
 #include <errno.h>
 
 #include "qres/hash.h"
-#include "swarm_crypto.h"
+#include "secret_file.h"
 
 #define SECRET_SIZE_MIN 16
 #define SECRET_SIZE_MAX 1024

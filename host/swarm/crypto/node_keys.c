@@ -8,6 +8,8 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "secret_file.h"
+
 enum { SECRET_SIZE = 32, FILE_SIZE = 4 + SECRET_SIZE + 4 };
 
 void node_keys_derive(struct node_keys *keys, const uint8_t *secret) {

@@ -255,28 +255,6 @@ QRES_MUST_CHECK int public_point_decode(struct public_point *point,
 int public_sum_is_identity(const struct public_point *points,
                            struct scalar *scalars, size_t count);
 
-/* ==== Secret file (secret_file.c) ========================================= */
-
-/* Small files that their owner alone can read. */
-
-/*
- * Writes a new file, whole or not at all. Returns 0, or QRES_E_EXISTS (nothing
- * is touched), QRES_E_IO with errno.
- */
-QRES_MUST_CHECK int secret_file_write(const char *path, const uint8_t *bytes,
-                                      size_t size);
-
-/*
- * Reads a file of at most `room` bytes. Returns 0, or QRES_E_FOUND; QRES_E_IO
- * with errno; QRES_E_STATE (others can read the file: it is no secret);
- * QRES_E_DATA (it is longer).
- */
-QRES_MUST_CHECK int secret_file_read(const char *path, uint8_t *bytes,
-                                     size_t room, size_t *size);
-
-/* Whether anyone but its owner and this user can access an existing file. */
-bool secret_file_is_exposed(const char *path);
-
 /* ==== Sodium crypto (sodium_crypto.c) ===================================== */
 
 /*

@@ -14,6 +14,7 @@
 #include "fault.h"
 #include "join_file.h"
 #include "link_udp.h"
+#include "secret_file.h"
 #include "swarm_crypto.h"
 
 /* Files of later versions may be larger, and must be recognised as such. */

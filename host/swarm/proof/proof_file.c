@@ -14,6 +14,7 @@
 #include "fault.h"
 #include "input.h"
 #include "output.h"
+#include "secret_file.h"
 #include "swarm_crypto.h"
 
 enum { TEXT_MAX = 8192 }; /* an opening takes up to 13 bytes per value */

@@ -1,9 +1,9 @@
 /*
- * secret_file.c: files with keys in them.
+ * secret_file.c: small files with keys, tokens or passwords.
  *
- * Module: swarm/crypto.
+ * Module: base/os.
  */
-#include "swarm_crypto.h"
+#include "secret_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -19,6 +19,7 @@
 #include "base_platform.h"
 #include "directories.h"
 #include "output.h"
+#include "qres/bits.h"
 
 static int write_file(int file, const uint8_t *bytes, size_t size) {
     int is_written =
