@@ -10,6 +10,7 @@
 #include "base_cli.h"
 #include "recorder_daemon.h"
 #include "recorder_source.h"
+#include "release_guard.h"
 #include "remote_settings.h"
 #include "setting_keys.h"
 #include "target_names.h"
@@ -417,9 +418,19 @@ static bool check_targets(const struct settings *settings,
         return false;
     }
     return remote_settings_check_files(settings, reason) &&
+           secrets_check(settings, reason) &&
            (settings->mqtt.events == NULL ||
             (settings_mqtt_check(settings, reason) &&
              settings_mqtt_check_files(settings, reason)));
+}
+
+/* Such a recorder starts despite an exposed secret, and raises an alert. */
+static bool must_keep_recording(const struct qresd_options *options) {
+    char *state = state_folder(options->settings->state);
+    bool has_rows = state != NULL && state_has_recordings(state);
+
+    free(state);
+    return has_rows && !options->test;
 }
 
 static bool complete_settings(const struct qresd_options *options,
@@ -447,7 +458,9 @@ static bool complete_settings(const struct qresd_options *options,
                                   reason) &&
            (options->tend || settings_check_addresses(settings, reason)) &&
            (options->tend || options->show ||
-            recorder_check_files(settings, reason));
+            (recorder_check_files(settings, reason) &&
+             (must_keep_recording(options) ||
+              secrets_check(settings, reason))));
 }
 
 bool qresd_options_parse(struct qresd_options *options, int count,

@@ -83,7 +83,8 @@ static void later_versions_are_named(void **state) {
     assert_int_equal(parse_changed(4, 5, SIZE), QRES_E_VERSION);
     assert_int_equal(parse_changed(AT_POLICY + 4, 3, SIZE), QRES_E_VERSION);
     assert_int_equal(parse_changed(AT_TRAINING + 4, 2, SIZE), QRES_E_VERSION);
-    assert_non_null(strstr(join_file_problem(QRES_E_VERSION), "upgrade QRES"));
+    assert_non_null(
+        strstr(JOIN_FILE_PROBLEM(QRES_E_VERSION, ""), "upgrade QRES"));
 }
 
 int main(void) {

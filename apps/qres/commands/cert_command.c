@@ -16,6 +16,7 @@
 #include "certificate_file.h"
 #include "issuer.h"
 #include "member_disk.h"
+#include "secret_file.h"
 #include "state_paths.h"
 #include "swarm_crypto.h"
 #include "swarm_growth.h"
@@ -28,9 +29,7 @@ static enum exit_code complain(int result, const char *path,
     struct fault fault = {0};
 
     if (result == QRES_E_STATE) {
-        (void)fault_set(
-            &fault, result,
-            "other users can access this secret file; run chmod 600 on it");
+        (void)fault_set(&fault, result, "%s", SECRET_FILE_ADVICE(path));
     } else if (result == QRES_E_IO || result == QRES_E_FOUND) {
         (void)fault_system(&fault, "cannot read");
     } else {

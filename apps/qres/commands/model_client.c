@@ -33,29 +33,21 @@ static enum exit_code read_token(struct model_client *client,
     size_t size = 0;
     int result = secret_file_read(path, (uint8_t *)client->token,
                                   MODEL_TOKEN_MAX, &size);
-    bool is_valid = result == QRES_OK;
 
     if (result == QRES_E_STATE) {
-        say("%s: other users can access this secret file; run chmod 600 on it",
-            path);
+        say("%s: %s", path, SECRET_FILE_ADVICE(path));
         return EXIT_CODE_IO;
     }
     if (result != QRES_OK && result != QRES_E_DATA) {
         (void)fault_system(&fault, "cannot read");
         return fault_say(&fault, path);
     }
-    size = strcspn(client->token, "\r\n");
-    for (size_t i = 0; i < size; i++) {
-        is_valid =
-            is_valid && client->token[i] > ' ' && client->token[i] <= '~';
-    }
-    if (!is_valid || size == 0) {
+    if (secret_token_extract(client->token, size) == 0) {
         say("%s: invalid token: expected one line of at most %d printable "
             "ASCII characters without spaces",
             path, MODEL_TOKEN_MAX);
         return EXIT_CODE_DATA;
     }
-    client->token[size] = '\0';
     client->call.token = client->token;
     return EXIT_CODE_DONE;
 }

@@ -195,7 +195,7 @@ static int read_replaced(const char *file, struct qres_certificate *certificate,
         return fault_system(fault, "cannot read");
     }
     if (result != QRES_OK) {
-        return fault_set(fault, result, "%s", join_file_problem(result));
+        return fault_set(fault, result, "%s", JOIN_FILE_PROBLEM(result, file));
     }
     *certificate = join.certificate;
     sodium_memzero(&join, sizeof join);

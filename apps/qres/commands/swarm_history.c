@@ -23,7 +23,7 @@ static enum exit_code open_stored(struct stored_models *models,
     int result = path == NULL ? QRES_OK : join_file_read(&join, &policy, path);
 
     if (result != QRES_OK) {
-        say("%s: %s", path, join_file_problem(result));
+        say("%s: %s", path, JOIN_FILE_PROBLEM(result, path));
         return EXIT_CODE_IO;
     }
     if (stored_models_open(models, options->state, path == NULL ? NULL : &join,

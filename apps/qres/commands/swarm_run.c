@@ -212,7 +212,7 @@ static enum exit_code open_single_member(struct trial *trial) {
     enum exit_code code;
 
     if (result != QRES_OK) {
-        say("%s: %s", trial->join, join_file_problem(result));
+        say("%s: %s", trial->join, JOIN_FILE_PROBLEM(result, trial->join));
         return EXIT_CODE_IO;
     }
     sodium_memzero(join.secret, sizeof join.secret);

@@ -284,6 +284,15 @@ static void put_shell_word(struct advice_text *text, const char *path,
     put_advice(text, &quote, quotes);
 }
 
+const char *shell_word(const char *path, char out[FOREIGN_ADVICE_SIZE]) {
+    struct advice_text text = {.size = FOREIGN_ADVICE_SIZE};
+
+    text.bytes = out;
+    put_shell_word(&text, path, strlen(path), "");
+    put_advice(&text, "", 1);
+    return text.used <= text.size ? out : "PATH";
+}
+
 static bool is_advice_word(const char *word, size_t size, const char *wanted) {
     return size == strlen(wanted) && memcmp(word, wanted, size) == 0;
 }

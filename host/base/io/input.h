@@ -103,6 +103,10 @@ const char *foreign_markup_advice(const struct input *input);
 const char *foreign_name_files(const char *reason, const char *input,
                                const char *output, char *out, size_t size);
 
+/* A path as one word of a shell. It lasts until the end of the block. */
+#define SHELL_WORD(path) shell_word(path, (char[FOREIGN_ADVICE_SIZE]){0})
+const char *shell_word(const char *path, char out[FOREIGN_ADVICE_SIZE]);
+
 /* ==== Compressed input (packed_input.c) =================================== */
 
 /*

@@ -248,6 +248,8 @@ const char *net_address_resolve_one(const struct net_address *address,
 
 /* Whether only this machine can reach it. */
 bool net_endpoint_is_loopback(const struct net_endpoint *endpoint);
+/* Whether it is loopback, link-local, or reserved for private networks. */
+bool net_endpoint_is_private(const struct net_endpoint *endpoint);
 
 /* The numeric address of a resolved endpoint. */
 void net_endpoint_address(const struct net_endpoint *endpoint,

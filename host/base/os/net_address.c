@@ -233,6 +233,26 @@ bool net_endpoint_is_loopback(const struct net_endpoint *endpoint) {
     return IN6_IS_ADDR_LOOPBACK(&endpoint->v6.sin6_addr);
 }
 
+/* VPNs such as Tailscale use 100.64.0.0/10. */
+bool net_endpoint_is_private(const struct net_endpoint *endpoint) {
+    static const uint32_t networks[][2] = {
+        {0x00000000, 32}, {0x0a000000, 8},  {0x64400000, 10}, {0x7f000000, 8},
+        {0xa9fe0000, 16}, {0xac100000, 12}, {0xc0a80000, 16}};
+    const struct in6_addr *v6 = &endpoint->v6.sin6_addr;
+    bool is_private = false;
+
+    if (endpoint->any.sa_family != AF_INET) {
+        return IN6_IS_ADDR_LOOPBACK(v6) || IN6_IS_ADDR_LINKLOCAL(v6) ||
+               (v6->s6_addr[0] & 0xfe) == 0xfc;
+    }
+    for (size_t i = 0; i < sizeof networks / sizeof *networks; i++) {
+        uint32_t number = ntohl(endpoint->v4.sin_addr.s_addr);
+
+        is_private |= (number ^ networks[i][0]) >> (32 - networks[i][1]) == 0;
+    }
+    return is_private;
+}
+
 void net_endpoint_address(const struct net_endpoint *endpoint,
                           struct net_address *address) {
     bool is_ipv4 = endpoint->any.sa_family == AF_INET;

@@ -18,8 +18,17 @@
 
 #include "base_platform.h"
 #include "directories.h"
+#include "input.h"
 #include "output.h"
 #include "qres/bits.h"
+
+#define EXPOSED "other users can access this secret file; "
+
+/* Container engines mount secrets there for all users of the container. */
+#define ENGINE_SECRETS "/run/secrets/"
+
+/* systemd chooses these users at each start, so they cannot own a file. */
+enum { DYNAMIC_USER_MIN = 61184, DYNAMIC_USER_MAX = 65519 };
 
 static int write_file(int file, const uint8_t *bytes, size_t size) {
     int is_written =
@@ -116,20 +125,61 @@ static bool has_private_acl(int file, const char *path) {
 #endif
 }
 
-/* With an ACL, as on a systemd credential, the group bits are only its mask. */
-static bool admits_others(mode_t mode, int file, const char *path) {
+/* As with Debian's group ssl-cert, or the fsGroup of Kubernetes. */
+static bool is_lent_to_group(const struct stat *status) {
+    return (status->st_mode & S_IWGRP) == 0 &&
+           (status->st_uid != geteuid() ||
+            (status->st_uid == 0 && status->st_gid != 0));
+}
+
+static bool admits_others(const struct stat *status, int file,
+                          const char *path) {
+    const mode_t mode = status->st_mode;
+
+    if (strncmp(path, ENGINE_SECRETS, strlen(ENGINE_SECRETS)) == 0 &&
+        strstr(path, "/../") == NULL) {
+        return (mode & (S_IWGRP | S_IWOTH)) != 0;
+    }
+    /* With an ACL, as on a systemd credential, the group bits are its mask. */
     return (mode & S_IRWXO) != 0 ||
-           ((mode & S_IRWXG) != 0 && !has_private_acl(file, path));
+           ((mode & S_IRWXG) != 0 && !is_lent_to_group(status) &&
+            !has_private_acl(file, path));
 }
 
 bool secret_file_is_exposed(const char *path) {
     struct stat status;
 
-    return stat(path, &status) == 0 && admits_others(status.st_mode, -1, path);
+    return stat(path, &status) == 0 && !S_ISDIR(status.st_mode) &&
+           admits_others(&status, -1, path);
 }
 
-static int read_open(int file, const char *path, uint8_t *bytes, size_t room,
-                     size_t *size) {
+/* On another user's file, chmod alone would lock this user out. */
+const char *secret_file_advise(const char *path, char *out, size_t size) {
+    const unsigned long user = geteuid();
+    const char *word = SHELL_WORD(path);
+    struct stat status;
+    int length;
+
+    if (user == 0 || stat(path, &status) != 0 || status.st_uid == user) {
+        length = snprintf(out, size, EXPOSED "run `chmod 600 %s`", word);
+    } else if (user >= DYNAMIC_USER_MIN && user <= DYNAMIC_USER_MAX) {
+        length = snprintf(
+            out, size,
+            EXPOSED "pass it with LoadCredential, then run `sudo chmod 600 %s`",
+            word);
+    } else {
+        length = snprintf(
+            out, size, EXPOSED "run `sudo chown %lu %s && sudo chmod 600 %s`",
+            user, word, word);
+    }
+    if ((size_t)length >= size) { /* half a path may name another file */
+        (void)snprintf(out, size, EXPOSED "own it, and run chmod 600 on it");
+    }
+    return out;
+}
+
+static int read_open(int file, const char *path, bool is_watched,
+                     uint8_t *bytes, size_t room, size_t *size) {
     struct stat status;
     ssize_t got;
 
@@ -140,26 +190,57 @@ static int read_open(int file, const char *path, uint8_t *bytes, size_t room,
         errno = EISDIR;
         return QRES_E_IO;
     }
-    if (admits_others(status.st_mode, file, path)) {
+    if (!is_watched && admits_others(&status, file, path)) {
         return QRES_E_STATE;
     }
     if (status.st_size > (off_t)room) {
         return QRES_E_DATA;
     }
-    got = read(file, bytes, room);
-    *size = got > 0 ? (size_t)got : 0;
+    *size = 0;
+    do { /* a pipe delivers pieces */
+        got = read(file, bytes + *size, room - *size);
+        *size += got > 0 ? (size_t)got : 0;
+    } while (got > 0 && *size < room);
     return got < 0 ? QRES_E_IO : QRES_OK;
 }
 
-int secret_file_read(const char *path, uint8_t *bytes, size_t room,
-                     size_t *size) {
+static int read_secret(const char *path, bool is_watched, uint8_t *bytes,
+                       size_t room, size_t *size) {
     int file = open(path, O_RDONLY | O_CLOEXEC);
     int result;
 
     if (file < 0) {
         return errno == ENOENT ? QRES_E_FOUND : QRES_E_IO;
     }
-    result = read_open(file, path, bytes, room, size);
+    result = read_open(file, path, is_watched, bytes, room, size);
     (void)close(file);
     return result;
+}
+
+int secret_file_read(const char *path, uint8_t *bytes, size_t room,
+                     size_t *size) {
+    return read_secret(path, false, bytes, room, size);
+}
+
+int secret_file_read_watched(const char *path, uint8_t *bytes, size_t room,
+                             size_t *size) {
+    return read_secret(path, true, bytes, room, size);
+}
+
+size_t secret_token_extract(char *text, size_t size) {
+    const char *start = text;
+    const char *end;
+
+    text[size] = '\0';
+    start += strncmp(start, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+    start += strspn(start, " \t");
+    end = start;
+    while (*end > ' ' && *end <= '~') {
+        end++;
+    }
+    size =
+        strspn(end, " \t") == strcspn(end, "\r\n") ? (size_t)(end - start) : 0;
+    memmove(text, start, size);
+    text[size] = '\0';
+    return size;
 }

@@ -23,7 +23,27 @@ QRES_MUST_CHECK int secret_file_write(const char *path, const uint8_t *bytes,
 QRES_MUST_CHECK int secret_file_read(const char *path, uint8_t *bytes,
                                      size_t room, size_t *size);
 
-/* Whether anyone but its owner and this user can access an existing file. */
+/* The same, but accepts an exposed file. For files under secret_watch.h. */
+QRES_MUST_CHECK int secret_file_read_watched(const char *path, uint8_t *bytes,
+                                             size_t room, size_t *size);
+
+/* False for a missing file. */
 bool secret_file_is_exposed(const char *path);
+
+/*
+ * Describes an exposed file, with a command that repairs it and can be pasted.
+ * Returns `out`. The macro's text fits a fault, and lasts until the block ends.
+ */
+const char *secret_file_advise(const char *path, char *out, size_t size);
+#define SECRET_ADVICE_SIZE 200
+#define SECRET_FILE_ADVICE(path)                                               \
+    secret_file_advise(path, (char[SECRET_ADVICE_SIZE]){0}, SECRET_ADVICE_SIZE)
+
+/*
+ * Reduces the `size` bytes of a token file to their first line, without a byte
+ * order mark or blanks, and terminates it. Returns its length, or 0 unless it
+ * is printable ASCII without spaces. `text` has room for `size` + 1 bytes.
+ */
+size_t secret_token_extract(char *text, size_t size);
 
 #endif

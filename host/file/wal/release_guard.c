@@ -23,7 +23,7 @@ enum { GUARD_VERSION = 7, GUARD_SUM = 20 };
 #define NEW_DEFAULTS_PATH "%s/defaults-0.6"
 
 /* An empty directory may be a mount point that the owner has prepared. */
-static bool has_recorder_files(const char *state) {
+bool state_has_recordings(const char *state) {
     static const char *const areas[] = {"databases", "wal", "archive", "swarm"};
     bool is_found = false;
 
@@ -46,7 +46,7 @@ static bool has_recorder_files(const char *state) {
  * same time stores it before any of the other files.
  */
 bool release_defaults_are_old(const char *state) {
-    return (has_recorder_files(state) &&
+    return (state_has_recordings(state) &&
             !platform_exists(SHARED_LOG_PATH(state, RELEASE_GUARD_FILE)) &&
             !platform_exists(STATE_PATH("%s/deletes/.reserve", state)) &&
             !platform_exists(STATE_PATH(NEW_DEFAULTS_PATH, state))) ||

@@ -25,6 +25,8 @@ int release_guard_place(const char *state, struct fault *fault);
  */
 int release_guard_admit_command(const char *state, struct fault *fault);
 
+/* Whether it has streams, databases, logs or the state of a swarm. */
+bool state_has_recordings(const char *state);
 /* Whether the directory keeps the defaults of release 0.5. Writes nothing. */
 bool release_defaults_are_old(const char *state);
 /* Stores that choice unless the disk refuses, and creates the directory. */

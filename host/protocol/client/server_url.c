@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "fault.h"
+
 static bool has_only_url_bytes(const char *text) {
     while (*text > ' ' && *text <= '~' && *text != '#') {
         text++;
@@ -55,4 +57,28 @@ bool server_url_is_local(const struct server_url *url) {
     }
     return net_address_resolve_one(&url->address, &endpoint) == NULL &&
            net_endpoint_is_loopback(&endpoint);
+}
+
+int clear_login_check(const struct clear_login *login,
+                      const struct net_endpoints *found, struct fault *fault) {
+    for (size_t i = 0; i < found->count; i++) {
+        if (!net_endpoint_is_private(&found->list[i])) {
+            return fault_set(fault, QRES_E_ARG,
+                             "the credentials for %.60s would reach a public "
+                             "address in clear text; use %ss://, or "
+                             "%s" URL_INSECURE ":// to accept that",
+                             login->address.host, login->scheme, login->scheme);
+        }
+    }
+    return QRES_OK;
+}
+
+int clear_login_resolve(const struct clear_login *login, struct fault *fault) {
+    struct net_endpoints found;
+
+    if (login->scheme == NULL ||
+        net_address_resolve(&login->address, &found) != NULL) {
+        return QRES_OK;
+    }
+    return clear_login_check(login, &found, fault);
 }

@@ -31,4 +31,22 @@ bool server_url_parse(struct server_url *url, const char *text,
 /* Whether it names this machine. Does not look up host names. */
 bool server_url_is_local(const struct server_url *url);
 
+/* In a scheme, it accepts clear text on any network. */
+#define URL_INSECURE "+insecure"
+
+/* A server that would get credentials without TLS, and without URL_INSECURE. */
+struct clear_login {
+    const char *scheme; /* "http" or "mqtt"; NULL: there is no such login */
+    struct net_address address;
+};
+
+/*
+ * Returns 0 if all endpoints that the address resolved to are private, or else
+ * QRES_E_ARG with the remedy.
+ */
+int clear_login_check(const struct clear_login *login,
+                      const struct net_endpoints *found, struct fault *fault);
+/* The same after a blocking lookup. A name that does not resolve passes. */
+int clear_login_resolve(const struct clear_login *login, struct fault *fault);
+
 #endif

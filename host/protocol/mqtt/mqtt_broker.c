@@ -5,6 +5,7 @@
  */
 #include "fault.h"
 #include "protocol_mqtt.h"
+#include "secret_file.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -40,8 +41,10 @@ int mqtt_url_parse(struct mqtt_url *url, const char *text,
                          "set mqtt-credentials-file");
     }
     url->is_secure = strncasecmp(text, "mqtts://", 8) == 0;
-    if ((!url->is_secure && strncasecmp(text, "mqtt://", 7) != 0) ||
-        !parse_authority(url, text + (url->is_secure ? 8 : 7))) {
+    url->accepts_clear_text = strncasecmp(text, "mqtt+insecure://", 16) == 0;
+    if ((!url->is_secure && !url->accepts_clear_text &&
+         strncasecmp(text, "mqtt://", 7) != 0) ||
+        !parse_authority(url, strstr(text, "://") + 3)) {
         return fault_set(fault, QRES_E_ARG,
                          "expected mqtt://HOST[:PORT] or mqtts://HOST[:PORT], "
                          "as in mqtt://localhost:1883");
@@ -65,6 +68,11 @@ bool mqtt_credentials_parse(struct mqtt_credentials *credentials, size_t size) {
     credentials->user = text;
     credentials->password =
         *end == '\0' ? NULL : end + (strncmp(end, "\r\n", 2) == 0 ? 2 : 1);
+    /* A password may end with a blank, but a token does not. */
+    while (credentials->password == NULL && end != text &&
+           (end[-1] == ' ' || end[-1] == '\t')) {
+        end--;
+    }
     *end = '\0';
     return mqtt_text_is_valid(text) &&
            (credentials->password == NULL ||
@@ -81,24 +89,20 @@ static int refuse_file(const char *kind, const char *path,
 
 int mqtt_credentials_read(struct mqtt_credentials *credentials,
                           const char *path, struct fault *fault) {
-    FILE *file = fopen(path, "re");
-    size_t size;
-    int result = QRES_OK;
+    size_t size = 0;
+    int result = secret_file_read_watched(path, (uint8_t *)credentials->text,
+                                          sizeof credentials->text, &size);
 
-    if (file == NULL) {
+    if (result == QRES_E_FOUND || result == QRES_E_IO) {
         return refuse_file("credentials file", path, fault);
     }
-    size = fread(credentials->text, 1, sizeof credentials->text, file);
-    if (ferror(file)) {
-        result = refuse_file("credentials file", path, fault);
-    } else if (!mqtt_credentials_parse(credentials, size)) {
-        result = fault_set(fault, QRES_E_DATA,
-                           "invalid credentials file %.90s: expected one line "
-                           "USER:PASSWORD, or the two on separate lines",
-                           path);
+    if (result != QRES_OK || !mqtt_credentials_parse(credentials, size)) {
+        return fault_set(fault, QRES_E_DATA,
+                         "invalid credentials file %.90s: expected one line "
+                         "USER:PASSWORD, or the two on separate lines",
+                         path);
     }
-    (void)fclose(file);
-    return result;
+    return QRES_OK;
 }
 
 int mqtt_broker_check(const struct mqtt_broker *broker, struct fault *fault) {

@@ -20,7 +20,8 @@
 
 struct mqtt_url {
     struct net_address address;
-    bool is_secure; /* mqtts:// */
+    bool is_secure;          /* mqtts:// */
+    bool accepts_clear_text; /* mqtt+insecure:// */
 };
 
 struct mqtt_broker {
@@ -37,7 +38,7 @@ struct mqtt_credentials {
     const char *password; /* in `text`; or NULL */
 };
 
-/* Parses mqtt://HOST[:PORT] or mqtts://HOST[:PORT]. Returns 0 or QRES_E_ARG. */
+/* Parses mqtt[s|+insecure]://HOST[:PORT]. Returns 0 or QRES_E_ARG. */
 int mqtt_url_parse(struct mqtt_url *url, const char *text, struct fault *fault);
 
 /*

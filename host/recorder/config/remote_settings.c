@@ -12,6 +12,7 @@
 #include "body_template.h"
 #include "protocol_mqtt.h"
 #include "recorder_config_private.h"
+#include "secret_file.h"
 #include "target_names.h"
 
 #define HIDDEN_PATH "/***"
@@ -46,7 +47,7 @@ static const char *choose_security(const struct remote_setting *setting,
                                    struct remote_server *server) {
     bool has_login = setting->options[REMOTE_CREDENTIALS_FILE] != NULL;
     bool has_ca = setting->options[REMOTE_CA_FILE] != NULL;
-    bool accepts_clear_text = strchr(scheme->prefix, '+') != NULL;
+    bool accepts_clear_text = strstr(scheme->prefix, URL_INSECURE) != NULL;
 
     if (scheme->is_secure) {
         return NULL;
@@ -58,10 +59,8 @@ static const char *choose_security(const struct remote_setting *setting,
                                                        : STARTTLS_NEVER;
         return NULL;
     }
-    if (has_login && !server->is_local && !accepts_clear_text) {
-        return "the credentials would cross the network in clear text; use "
-               "https://, or http+insecure:// to accept that";
-    }
+    server->has_clear_login =
+        has_login && !server->is_local && !accepts_clear_text;
     return has_ca ? "a CA file requires a URL with TLS" : NULL;
 }
 
@@ -107,16 +106,15 @@ static const char *parse_server(const struct remote_setting *setting,
 
 static int read_url_file(const char *path, char *url, size_t capacity,
                          struct fault *fault) {
-    FILE *file = fopen(path, "re");
+    size_t size = 0; /* stays 0 for a long file, which then is no URL */
+    int result =
+        secret_file_read_watched(path, (uint8_t *)url, capacity - 1, &size);
     size_t start;
-    size_t size;
 
-    if (file == NULL) {
+    if (result != QRES_OK && result != QRES_E_DATA) {
         return fault_set(fault, QRES_E_IO, "cannot read the URL from %.90s: %s",
                          path, strerror(errno));
     }
-    size = fread(url, 1, capacity - 1, file);
-    (void)fclose(file);
     while (size != 0 && strchr(" \t\r\n", url[size - 1]) != NULL) {
         size--;
     }

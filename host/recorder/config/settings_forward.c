@@ -27,7 +27,8 @@ static bool add_target(struct forward_settings *forward, const char *url,
         return refuse(reason, "invalid forward URL", fault.reason);
     }
     for (size_t i = 0; i < forward->count; i++) {
-        if (strcmp(forward->targets[i].options[FORWARD_URL], url) == 0) {
+        if (forward_url_hash(forward->targets[i].options[FORWARD_URL]) ==
+            forward_url_hash(url)) {
             return setting_refuse(reason, "duplicate forward URL", url,
                                   "set it only once");
         }

@@ -3,51 +3,8 @@
  *
  * Module: recorder/config.
  */
-#include <sys/stat.h>
-
 #include "hook.h"
 #include "recorder_config_private.h"
-#include "remote_settings.h"
-#include "secret_file.h"
-
-/* Unlike a token file it is not refused, because release 0.4 accepted it. */
-static void warn_if_mode(const char *key, const char *path, mode_t mask) {
-    struct stat status;
-
-    if (path != NULL && stat(path, &status) == 0 &&
-        (status.st_mode & mask) != 0 && secret_file_is_exposed(path)) {
-        news("%s: warning: other users can access this secret file (%s); run "
-             "chmod 600 on it",
-             path, key);
-    }
-}
-
-static void warn_if_exposed(const char *key, const char *path) {
-    warn_if_mode(key, path, S_IRWXG | S_IRWXO);
-}
-
-static void warn_of_secrets(const struct settings *settings) {
-    /* Debian shares server keys through the group ssl-cert. */
-    warn_if_mode("tls-key-file", settings->tls_key_file, S_IRWXO);
-    warn_if_exposed("mqtt-credentials-file", settings->mqtt.credentials_file);
-    warn_if_exposed("mqtt-key-file", settings->mqtt.key_file);
-    for (size_t i = 0; i < settings->forward.count; i++) {
-        char *const *options = settings->forward.targets[i].options;
-
-        warn_if_exposed("forward-credentials-file",
-                        options[FORWARD_CREDENTIALS_FILE]);
-        warn_if_exposed("forward-key-file", options[FORWARD_KEY_FILE]);
-    }
-    for (const struct remote_setting *at = settings->remotes; at != NULL;
-         at = at->next) {
-        for (unsigned k = REMOTE_URL; k <= REMOTE_CREDENTIALS_FILE; k++) {
-            if (at->options[k] != NULL) {
-                warn_if_exposed(remote_settings_key(at->kind, k)->name,
-                                at->options[k]);
-            }
-        }
-    }
-}
 
 static void report_old_defaults(const struct settings *settings) {
     if (settings->exec != NULL &&
@@ -83,7 +40,6 @@ void settings_warn(const struct settings *settings) {
     for (size_t i = 0; i < settings->warning_count; i++) {
         news("%s", settings->warnings[i]);
     }
-    warn_of_secrets(settings);
     report_zone(settings->rules);
     if (settings->has_old_defaults) {
         report_old_defaults(settings);

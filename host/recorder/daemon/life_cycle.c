@@ -594,6 +594,7 @@ int recorder_open(struct recorder *recorder) {
 }
 
 void recorder_close(struct recorder *recorder) {
+    secret_watch_close(&recorder->check.secrets);
     cadence_store_close(&recorder->cadences);
     source_set_free(&recorder->set, !recorder->is_stopped);
     database_routes_free(&recorder->routes);

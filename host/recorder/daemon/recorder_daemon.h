@@ -20,7 +20,7 @@
 #include "recorder_source.h"
 #include "recorder_stream.h"
 #include "rule_set.h"
-#include "secret_file.h"
+#include "secret_watch.h"
 
 struct forecast_sharing;
 
@@ -274,6 +274,7 @@ struct self_check {
     int64_t due_s;
     int64_t rules_due_s;
     uint64_t dropped_alerts;
+    struct secret_watch secrets;
     bool was_disk_low;
     bool is_open;
 };

@@ -161,6 +161,11 @@ static void announce_problem(void *context, struct alert *alert) {
     }
 }
 
+static void review_secrets(struct recorder *recorder) {
+    secret_watch_review(&recorder->check.secrets, &recorder->settings,
+                        &recorder->hook);
+}
+
 void self_check_open(struct recorder *recorder) {
     recorder->check.start_ms = monotonic_ms();
     recorder->check.is_open = true;
@@ -172,6 +177,7 @@ void self_check_open(struct recorder *recorder) {
 void self_check_confirm_settings(struct recorder *recorder) {
     unprotected_end(&recorder->hook, "reload", "The configuration is in effect",
                     "the configuration has been loaded");
+    review_secrets(recorder);
     unprotected_visit(&recorder->hook, "", announce_problem,
                       &recorder->notifier);
 }
@@ -206,6 +212,7 @@ void self_check_tick(struct recorder *recorder, bool is_over) {
                           "listed; repair or drop the faulty series");
         check->dropped_alerts = hook->alerts.dropped_count;
     }
+    secret_watch_tick(&check->secrets, &recorder->settings, hook);
     if (check->run_s >= check->rules_due_s) {
         check->rules_due_s = check->run_s + RULE_INTERVAL_S;
         rule_watch_review(&recorder->rules, check->run_s);
@@ -214,6 +221,7 @@ void self_check_tick(struct recorder *recorder, bool is_over) {
     if (check->run_s >= check->due_s) {
         check->due_s = check->run_s + CHECK_INTERVAL_S;
         check_disk(recorder);
+        review_secrets(recorder);
         unprotected_visit(hook, LIMIT_PREFIX, review_limit, recorder);
     }
 }

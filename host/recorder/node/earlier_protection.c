@@ -96,7 +96,8 @@ bool membership_check_protection(const struct settings *settings,
         struct join_file file;
 
         /* The start reports a join file that cannot be read. */
-        if (join_file_read(&file, &policy, settings->joins[i]) == QRES_OK) {
+        if (join_file_read_watched(&file, &policy, settings->joins[i]) ==
+            QRES_OK) {
             loss = find_lost_protection(settings, state, settings->joins[i],
                                         &file, &policy);
         }

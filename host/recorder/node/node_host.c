@@ -498,7 +498,7 @@ static bool open_link(struct node_host *host, const struct net_address *place,
 static bool read_file(struct node_host *host, const char *path,
                       const struct settings *settings) {
     struct contact_list contacts;
-    int result = join_file_read(&host->file, &host->policy, path);
+    int result = join_file_read_watched(&host->file, &host->policy, path);
 
     if (result == QRES_OK) {
         host->number = node_number(host->file.certificate.serial);
@@ -509,7 +509,7 @@ static bool read_file(struct node_host *host, const char *path,
         }
         return lock_file(host, path);
     }
-    news("%s: %s", path, join_file_problem(result));
+    news("%s: %s", path, JOIN_FILE_PROBLEM(result, path));
     return false;
 }
 

@@ -431,9 +431,12 @@ static void run_attempt(struct remote_attempt *attempt,
                         const struct mqtt_broker *files) {
     const struct remote_server *server = &attempt->request.server;
     struct curl_client *client = &attempt->client;
+    const struct clear_login login = {server->has_clear_login ? "http" : NULL,
+                                      server->address};
     struct fault fault = {0};
 
-    if (curl_client_open(client, server->url, files, &fault) != QRES_OK ||
+    if (clear_login_resolve(&login, &fault) != QRES_OK ||
+        curl_client_open(client, server->url, files, &fault) != QRES_OK ||
         curl_client_read_login(client, files->credentials_file, "Bearer ",
                                &fault) != QRES_OK) {
         fail_attempt(attempt, "%s", fault.reason);
@@ -441,7 +444,8 @@ static void run_attempt(struct remote_attempt *attempt,
     }
     (void)CURL_CLIENT_SET(client, CONNECTTIMEOUT, CONNECT_TIMEOUT_S);
     (void)CURL_CLIENT_SET(client, TIMEOUT, (long)REMOTE_TIMEOUT_S);
-    if (server->is_local) { /* a proxy would see the login in clear text */
+    /* A proxy would see the login in clear text. */
+    if (server->is_local || server->has_clear_login) {
         (void)CURL_CLIENT_SET(client, NOPROXY, "*");
     }
     if (remote_types[attempt->request.kind].is_mail) {

@@ -38,6 +38,7 @@ struct remote_server {
     struct net_address address;
     enum starttls starttls;
     bool is_local;
+    bool has_clear_login; /* see struct clear_login */
 };
 
 /* All that an attempt needs. The child reads it from its standard input. */

@@ -251,13 +251,16 @@ uint64_t forward_day_stamp(const char *path) {
  * and 5.
  */
 
+/* Adding +insecure to a URL must not start its forwarding again. */
 unsigned long long forward_url_hash(const char *url) {
+    const char *rest = url + strcspn(url, ":");
     unsigned long long number = 0;
     struct qres_blake3 hash;
     uint8_t digest[8];
 
     qres_blake3_init(&hash);
-    qres_blake3_push(&hash, url, strlen(url));
+    qres_blake3_push(&hash, url, strcspn(url, "+:"));
+    qres_blake3_push(&hash, rest, strlen(rest));
     qres_blake3_pull(&hash, 0, digest, sizeof digest);
     for (size_t i = 0; i < sizeof digest; i++) {
         number = number << 8 | digest[i];

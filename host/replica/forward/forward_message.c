@@ -26,14 +26,11 @@ int forward_key_read(struct forward_key *key, const char *path,
     uint8_t secret[SECRET_SIZE_MAX];
     struct qres_blake3 hash;
     size_t size = 0;
-    int result = secret_file_read(path, secret, sizeof secret, &size);
+    int result = secret_file_read_watched(path, secret, sizeof secret, &size);
 
     if (result != QRES_OK && result != QRES_E_DATA) {
         return fault_set(fault, result, "cannot use the secret file %.100s: %s",
-                         path,
-                         result == QRES_E_STATE
-                             ? "other users can access it; run chmod 600 on it"
-                             : strerror(errno));
+                         path, strerror(errno));
     }
     while (size != 0 &&
            (secret[size - 1] == '\n' || secret[size - 1] == '\r')) {

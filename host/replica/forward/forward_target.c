@@ -15,11 +15,14 @@
 const char *const forward_kind_names[FORWARD_KIND_COUNT] = {
     "auto", "influxdb", "victoriametrics", "qresd", "generic"};
 
-static const struct url_scheme forward_schemes[] = {{"http://", 80, false},
-                                                    {"https://", 443, true},
-                                                    {"mqtt://", 1883, false},
-                                                    {"mqtts://", 8883, true},
-                                                    {0}};
+static const struct url_scheme forward_schemes[] = {
+    {"http://", 80, false},
+    {"https://", 443, true},
+    {"http+insecure://", 80, false},
+    {"mqtt://", 1883, false},
+    {"mqtts://", 8883, true},
+    {"mqtt+insecure://", 1883, false},
+    {0}};
 
 /* Any other parameter might be a password, or change the unit of time. */
 static bool is_known_parameter(const char *text) {
@@ -38,6 +41,7 @@ static bool is_known_parameter(const char *text) {
 static int complete_http(struct forward_url *url, const char *text,
                          const char *path, struct fault *fault) {
     const char *query = path + strcspn(path, "?");
+    const char *host = strstr(text, "://");
     bool has_path = query - path > 1;
 
     for (const char *at = query; *at != '\0'; at += 1 + strcspn(at + 1, "&")) {
@@ -49,8 +53,9 @@ static int complete_http(struct forward_url *url, const char *text,
                 "forward-credentials-file");
         }
     }
-    (void)snprintf(url->place, sizeof url->place, "%.*s%s%s%cprecision=ns",
-                   (int)((has_path ? query : path) - text), text,
+    (void)snprintf(url->place, sizeof url->place, "%.*s%.*s%s%s%cprecision=ns",
+                   (int)strcspn(text, "+:"), text,
+                   (int)((has_path ? query : path) - host), host,
                    has_path ? "" : "/write", query, *query != '\0' ? '&' : '?');
     return QRES_OK;
 }
@@ -87,7 +92,9 @@ int forward_url_parse(struct forward_url *url, const char *text,
                          FORWARD_URL_MAX);
     }
     url->is_mqtt = strncasecmp(text, "mqtt", 4) == 0;
-    url->server = (struct mqtt_url){parts.address, parts.scheme->is_secure};
+    url->server =
+        (struct mqtt_url){parts.address, parts.scheme->is_secure,
+                          strstr(parts.scheme->prefix, URL_INSECURE) != NULL};
     return url->is_mqtt ? complete_mqtt(url, parts.path, fault)
                         : complete_http(url, text, parts.path, fault);
 }

@@ -156,7 +156,7 @@ struct forward_reply {
     char text[FORWARD_TEXT_SIZE];
 };
 
-/* Derives the key from a file that only its owner can read. */
+/* Derives the key from a file, which secret_watch.h checks for exposure. */
 int forward_key_read(struct forward_key *key, const char *path,
                      struct fault *fault);
 /* Whether an MQTT message belongs to this protocol, in any version. */

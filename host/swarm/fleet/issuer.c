@@ -16,6 +16,7 @@
 #include "directories.h"
 #include "fault.h"
 #include "issuer.h"
+#include "secret_file.h"
 #include "swarm_founding.h"
 
 void issuer_path(const struct issuer *issuer, uint32_t number, char *out) {
@@ -170,10 +171,9 @@ static int open_authority(struct issuer *issuer, struct fault *fault) {
                                    "swarm init` writes beside the join files");
     }
     if (result != QRES_OK) {
-        return fault_set(fault, result,
+        return fault_set(fault, result, "%s",
                          result == QRES_E_STATE
-                             ? "other users can access authority.key; run "
-                               "chmod 600 on it"
+                             ? SECRET_FILE_ADVICE(path)
                              : "authority.key is corrupt; restore it from a "
                                "backup, or create a new swarm with `qres swarm "
                                "init`");

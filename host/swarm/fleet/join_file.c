@@ -232,13 +232,15 @@ struct privacy_terms join_privacy_terms(const struct join_privacy *privacy) {
     return terms;
 }
 
-int join_file_read(struct join_file *join, struct qres_swarm_policy *policy,
-                   const char *path) {
+static int read_join(struct join_file *join, struct qres_swarm_policy *policy,
+                     const char *path, bool is_watched) {
     uint8_t bytes[READ_SIZE_MAX];
     struct qres_swarm_policy rules;
     struct join_file found;
     size_t size;
-    int result = secret_file_read(path, bytes, sizeof bytes, &size);
+    int result =
+        is_watched ? secret_file_read_watched(path, bytes, sizeof bytes, &size)
+                   : secret_file_read(path, bytes, sizeof bytes, &size);
 
     if (result == QRES_OK) {
         result = join_file_parse_public(&found, &rules, bytes, size);
@@ -255,13 +257,24 @@ int join_file_read(struct join_file *join, struct qres_swarm_policy *policy,
     return result;
 }
 
-const char *join_file_problem(int result) {
+int join_file_read(struct join_file *join, struct qres_swarm_policy *policy,
+                   const char *path) {
+    return read_join(join, policy, path, false);
+}
+
+int join_file_read_watched(struct join_file *join,
+                           struct qres_swarm_policy *policy, const char *path) {
+    return read_join(join, policy, path, true);
+}
+
+const char *join_file_explain(int result, const char *path,
+                              char out[SECRET_ADVICE_SIZE]) {
     switch (result) {
     case QRES_E_FOUND:
     case QRES_E_IO:
         return strerror(errno);
     case QRES_E_STATE:
-        return "other users can access this secret file; run chmod 600 on it";
+        return secret_file_advise(path, out, SECRET_ADVICE_SIZE);
     case QRES_E_VERSION:
         return "unsupported version of the join file or of its policy; "
                "upgrade QRES to the release that created the swarm";

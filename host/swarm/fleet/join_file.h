@@ -11,6 +11,7 @@
 
 #include "contact_list.h"
 #include "qres/credentials.h"
+#include "secret_file.h"
 #include "swarm_privacy.h"
 
 enum {
@@ -60,13 +61,20 @@ struct privacy_terms join_privacy_terms(const struct join_privacy *privacy);
 QRES_MUST_CHECK int join_file_read(struct join_file *join,
                                    struct qres_swarm_policy *policy,
                                    const char *path);
+/* The same with secret_file_read_watched(). */
+QRES_MUST_CHECK int join_file_read_watched(struct join_file *join,
+                                           struct qres_swarm_policy *policy,
+                                           const char *path);
 
 /* Replaces all contacts by a list from contact_list_parse(). */
 void join_file_set_contacts(struct join_file *join,
                             const struct contact_list *contacts);
 
 /* Describes an error of join_file_read() and its remedy. Uses errno. */
-const char *join_file_problem(int result);
+const char *join_file_explain(int result, const char *path,
+                              char out[SECRET_ADVICE_SIZE]);
+#define JOIN_FILE_PROBLEM(result, path)                                        \
+    join_file_explain(result, path, (char[SECRET_ADVICE_SIZE]){0})
 
 /*
  * Calls `take` for each valid *.join in a directory, until it returns false.

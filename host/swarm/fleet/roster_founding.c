@@ -20,6 +20,7 @@
 #include "issuer.h"
 #include "mask_storage.h"
 #include "output.h"
+#include "secret_file.h"
 #include "swarm_founding.h"
 #include "swarm_proof.h"
 #include "wall_clock.h"
@@ -80,13 +81,14 @@ static int take_join(struct roster_census *census, const char *path,
     struct scalar secret;
     int result = join_file_read(&join, &policy, path);
 
+    if (result == QRES_E_STATE) {
+        return fault_set(fault, result, "%s", SECRET_FILE_ADVICE(path));
+    }
     if (result != QRES_OK) {
-        return fault_set(fault, result, "cannot read the join file %s: %s",
-                         strrchr(path, '/') + 1,
-                         result == QRES_E_STATE
-                             ? "other users can access it; run chmod 600 on it"
-                             : "it is unreadable or corrupt; restore it or "
-                               "move it out of the directory");
+        return fault_set(fault, result,
+                         "cannot read the join file %s: it is unreadable or "
+                         "corrupt; restore it or move it out of the directory",
+                         strrchr(path, '/') + 1);
     }
     if (memcmp(policy.authority, census->authority.sign_public,
                QRES_KEY_SIZE) != 0) {
@@ -492,10 +494,9 @@ int roster_found(const struct roster_founding *founding,
                    ? fault_system(fault,
                                   "cannot open authority.key, which `qres "
                                   "swarm init` writes beside the join files")
-                   : fault_set(fault, result,
+                   : fault_set(fault, result, "%s",
                                result == QRES_E_STATE
-                                   ? "other users can access authority.key; "
-                                     "run chmod 600 on it"
+                                   ? SECRET_FILE_ADVICE(path)
                                    : "authority.key is corrupt; restore it "
                                      "from a backup, or create a new swarm "
                                      "with `qres swarm init`");

@@ -235,9 +235,7 @@ int proof_secret_read(struct proof_secret *secret, const char *path,
 
     if (result == QRES_E_STATE) {
         /* A matter of the file system, and no fault of this program. */
-        return fault_set(
-            fault, QRES_E_IO,
-            "other users can access this secret file; run chmod 600 on it");
+        return fault_set(fault, QRES_E_IO, "%s", SECRET_FILE_ADVICE(path));
     }
     if (result == QRES_E_IO || result == QRES_E_FOUND) {
         return fault_system(fault, "cannot open");

@@ -1,0 +1,40 @@
+/*
+ * secret_watch.h: refuses or reports the exposed secrets of a recorder.
+ *
+ * Module: recorder/config. Spec: spec/recorder.md, "Secrets". It covers `join`,
+ * the files with URLs, and each key that ends in token-file, key-file,
+ * secret-file or credentials-file, so their readers accept exposed files.
+ */
+#ifndef QRES_HOST_SECRET_WATCH_H
+#define QRES_HOST_SECRET_WATCH_H
+
+#include "hook.h"
+#include "secret_file.h"
+#include "server_url.h"
+#include "settings.h"
+
+/*
+ * For a recorder without rows, and for tests of the settings. False if a file
+ * is exposed, or credentials would reach a public address in clear text.
+ */
+bool secrets_check(const struct settings *settings, char reason[REASON_SIZE]);
+
+/* Reads a token file into [size_max + 1] bytes. False after logging an error. */
+bool secrets_read_token(const char *path, char *token, size_t size_max);
+
+/* Zeroed is idle. */
+struct secret_watch {
+    struct name_lookup *lookup; /* of `login`; or NULL */
+    struct clear_login login;
+    size_t next; /* the server to look up after it */
+};
+
+/* Raises and ends the alerts for files, and starts to look up the servers. */
+void secret_watch_review(struct secret_watch *watch,
+                         const struct settings *settings, struct hook *hook);
+/* Once a second: continues the lookups. */
+void secret_watch_tick(struct secret_watch *watch,
+                       const struct settings *settings, struct hook *hook);
+void secret_watch_close(struct secret_watch *watch);
+
+#endif
