@@ -11,10 +11,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <uv.h>
 
 #include "base_os.h"
+#include "input.h"
 #include "listening.h"
 #include "log_output.h"
 #include "own_program.h"
@@ -51,11 +53,14 @@ static bool check_next_protection(const struct settings *next,
 static bool reserve_next_state(const struct recorder *recorder,
                                const struct settings *next) {
     char *state = state_folder(next->state);
-    bool is_reserved =
-        state != NULL && check_next_protection(next, state) &&
-        source_set_reserve(next, state) &&
-        (next->rules == NULL || rule_set_can_lock(&recorder->rules, state));
+    bool is_reserved = state != NULL && check_next_protection(next, state);
 
+    if (is_reserved) {
+        (void)state_folder_create(state, &(struct fault){0});
+        is_reserved =
+            source_set_reserve(next, state) &&
+            (next->rules == NULL || rule_set_can_lock(&recorder->rules, state));
+    }
     free(state);
     return is_reserved;
 }
@@ -214,9 +219,29 @@ static int record(struct recorder *recorder) {
                : run_result_say(recorder->set.sources, recorder->set.count);
 }
 
+/* The first write reports a directory that cannot be created. */
+static void protect_state(const char *state) {
+    struct stat facts;
+
+    (void)state_folder_create(state, &(struct fault){0});
+    if (state_close_to_others(state)) {
+        return;
+    }
+    (void)umask(umask(S_IRWXO) | S_IRWXO);
+    if (stat(STATE_PATH("%s/archive", state), &facts) == 0 &&
+        (facts.st_mode & S_IRWXO) != 0) {
+        news("warning: other users can access the state directory; run `sudo "
+             "chmod o-rwx %s`, or mount its file system with umask=077",
+             SHELL_WORD(state));
+    }
+}
+
 static int take_over_state(const char *state, bool is_recording) {
     struct fault fault = {0};
 
+    if (is_recording) {
+        protect_state(state);
+    }
     if (backup_promote(state, &fault) != QRES_OK ||
         release_guard_place(state, &fault) != QRES_OK) {
         news("%s", fault.reason);
@@ -250,6 +275,7 @@ static int maintain(const struct qresd_options *options, char *state) {
     if (options->trust_clock) {
         char line[CHANGE_ORIGIN_SIZE + 80];
 
+        (void)state_folder_create(state, &(struct fault){0});
         RETURN_IF_ERROR(tending_trust_clock(state));
         (void)snprintf(line, sizeof line,
                        "%s confirmed the time up to which rows expire", origin);

@@ -346,13 +346,16 @@ static enum exit_code run_backup_options(const struct options *options,
         .open_files_max = reserve_open_files(),
         .warn = say_backup_warning,
         .check = check_backup_source};
+    struct fault fault = {0};
     enum exit_code code;
 
     if (state == NULL) {
         say("out of memory");
         return EXIT_CODE_INTERNAL;
     }
-    code = request.backup[0] == '\0'
+    code = state_folder_check_access(state, &fault) != QRES_OK
+               ? fault_say(&fault, state)
+           : request.backup[0] == '\0'
                ? say_usage(restores ? "restore" : "backup",
                            "the name of the backup directory is empty")
            : options->operand_count > 1 || options->database != NULL ||

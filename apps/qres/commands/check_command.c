@@ -91,6 +91,7 @@ static int require_state(const char *state, struct fault *fault) {
     static const char *const parts[] = {"archive", "wal", "manifest",
                                         "databases", "run"};
 
+    RETURN_IF_ERROR(state_folder_check_access(state, fault));
     if (access(state, R_OK | X_OK) != 0) {
         return fault_system(fault, "cannot open the state directory");
     }

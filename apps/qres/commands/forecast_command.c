@@ -186,13 +186,18 @@ static bool is_file(const char *state, const char *name) {
 enum exit_code run_forecast(const struct options *options) {
     static struct forecast_report report;
     char *state = state_folder(options->state);
-    enum exit_code code =
-        state == NULL
-            ? EXIT_CODE_INTERNAL
-            : forecast(options,
-                       is_file(state, options->operands[0]) ? NULL : state,
-                       &report);
+    struct fault fault = {0};
+    enum exit_code code;
 
+    if (state == NULL) {
+        code = EXIT_CODE_INTERNAL;
+    } else if (is_file(state, options->operands[0])) {
+        code = forecast(options, NULL, &report);
+    } else if (state_folder_check_access(state, &fault) != QRES_OK) {
+        code = fault_say(&fault, state);
+    } else {
+        code = forecast(options, state, &report);
+    }
     free(state);
     return code;
 }

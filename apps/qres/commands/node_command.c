@@ -203,7 +203,8 @@ static void ask_all(struct survey *survey, const char *folder) {
     const char *name;
 
     if (!dir_list_open(&sockets, folder) && errno != ENOENT) {
-        say("%s: cannot look for recorders: %s", folder, strerror(errno));
+        say("%s: cannot look for recorders: %s%s", folder, strerror(errno),
+            errno == EACCES ? "; run the command with sudo" : "");
         survey->is_explained = true;
     }
     while ((name = dir_list_next(&sockets)) != NULL) {

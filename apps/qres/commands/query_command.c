@@ -297,6 +297,10 @@ enum exit_code run_query(const struct options *options) {
         return EXIT_CODE_INTERNAL;
     }
     if (code == EXIT_CODE_DONE &&
+        state_folder_check_access(state, &fault) != QRES_OK) {
+        code = fault_say(&fault, state);
+    }
+    if (code == EXIT_CODE_DONE &&
         backup_require_complete(state, &fault) != QRES_OK) {
         say("%s", fault.reason);
         code = EXIT_CODE_IO;

@@ -9,6 +9,7 @@
 
 #include "base_json.h"
 #include "model_client.h"
+#include "state_paths.h"
 #include "stored_models.h"
 #include "swarm_actions.h"
 
@@ -26,7 +27,8 @@ static enum exit_code open_stored(struct stored_models *models,
         say("%s: %s", path, JOIN_FILE_PROBLEM(result, path));
         return EXIT_CODE_IO;
     }
-    if (stored_models_open(models, options->state, path == NULL ? NULL : &join,
+    if (state_folder_check_access(options->state, &fault) != QRES_OK ||
+        stored_models_open(models, options->state, path == NULL ? NULL : &join,
                            &fault) != QRES_OK) {
         say("%s: %s", options->state, fault.reason);
         return EXIT_CODE_IO;

@@ -562,10 +562,8 @@ static int restore_backup(struct backup_job *job) {
     RETURN_IF_ERROR(read_requested_version(job));
     RETURN_IF_ERROR(require_vacant_state(request->state, job->fault));
     if (!has_child(request->state, ".")) {
-        RETURN_IF_ERROR(folder_make_path(
-            STATE_PATH("%s", dirname(STATE_PATH("%s", request->state))), 0,
-            job->fault));
-        if (folder_make(request->state, 0700) != 0) {
+        if (state_folder_create(request->state, &(struct fault){0}) !=
+            QRES_OK) {
             return backup_fail(job->fault, request->state, "create");
         }
         (void)!lchown(request->state, (uid_t)list->user, (gid_t)list->group);

@@ -368,6 +368,7 @@ int backup_target_open(struct backup_target *target, const char *root,
         return backup_fail(fault, root, "create");
     }
     RETURN_IF_ERROR(lock_target(target, fault));
+    (void)state_close_to_others(root);
     if (backup_has(root, "pending")) {
         struct backup_list list = {0};
 

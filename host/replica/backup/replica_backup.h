@@ -77,6 +77,15 @@ int backup_require_complete(const char *state, struct fault *fault);
  */
 int backup_promote(const char *state, struct fault *fault);
 
+/* ==== State access (state_access.c) ======================================= */
+
+/*
+ * Closes a state directory or a backup to all but its owner and group. If it
+ * also serves other purposes or cannot be changed, only the entries of QRES are
+ * closed, and the result is false: new entries then depend on the umask.
+ */
+bool state_close_to_others(const char *state);
+
 /* ==== State check (state_check.c) ========================================= */
 
 /*

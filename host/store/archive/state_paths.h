@@ -22,6 +22,10 @@ struct fault;
  * ~/.local/state/qres; allocated. NULL without memory.
  */
 char *state_folder(const char *given);
+/* Durably creates it for its owner alone, unless it exists. */
+int state_folder_create(const char *state, struct fault *fault);
+/* Returns 0, or QRES_E_IO with the remedy if it is closed to this user. */
+int state_folder_check_access(const char *state, struct fault *fault);
 
 /* ==== Archive paths ======================================================= */
 

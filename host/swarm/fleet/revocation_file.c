@@ -112,7 +112,7 @@ int revocation_keep(const char *state,
     for (char *at = path + strlen(state); at != NULL && result == QRES_OK;
          at = strchr(at + 1, '/')) {
         *at = '\0';
-        if (mkdir(path, 0777) == 0) {
+        if (mkdir(path, strcmp(path, state) == 0 ? 0700 : 0777) == 0) {
             give_to_members(state, path);
             result = folder_keep(path, fault);
             if (result != QRES_OK) {
