@@ -112,6 +112,7 @@ bool setting_check_dashboard_url(const char *value, char reason[REASON_SIZE]);
 bool setting_check_heartbeat_interval(const char *value,
                                       char reason[REASON_SIZE]);
 bool setting_check_notify_daily(const char *value, char reason[REASON_SIZE]);
+bool setting_check_command(const char *value, char reason[REASON_SIZE]);
 bool setting_check_hosts(const char *value, char reason[REASON_SIZE]);
 
 /* Replaces `*text` with a copy of a value that is not empty. */

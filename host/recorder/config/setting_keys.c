@@ -146,13 +146,13 @@ const struct setting_key setting_keys[] = {
              "disables it",
      .details = "Detection needs at least " DIGITS(SETTINGS_WATCH_LEAST) "."},
     {"exec", "PROGRAM", TOPIC_GENERAL, TEXT("command"), OF(exec),
-     .is_command = true,
+     .is_command = true, .check = setting_check_command,
      .help = "run PROGRAM with the arguments KIND STREAM TEXT for each "
              "notification; the manual lists the kinds under Metrics and "
              "events",
      .details = "The [event](metrics-and-events.md) is appended to the "
                 "command's own arguments. Quotes group words; no shell is "
-                "used."},
+                "used. Reports show the command's arguments as `***`."},
     {"join", "FILE", TOPIC_SWARM, 1, .type = "path", .put = setting_store_join,
      .get = get_join, .can_repeat = true,
      .help = "join a swarm with a join file from `qres swarm create` or "

@@ -12,6 +12,7 @@
 #include <stdio.h>
 
 #include "settings.h"
+#include "state_file.h"
 
 /* ==== Setting keys (setting_keys.c) ======================================= */
 
@@ -78,7 +79,7 @@ struct setting_key {
     enum setting_kind kind;
     bool is_of_stream;
     bool can_repeat;
-    bool is_command; /* its quotes group words, so they are kept */
+    bool is_command; /* its quotes are kept, and its arguments not shown */
     bool is_quiet;   /* --show omits its default */
 };
 
@@ -116,6 +117,10 @@ bool presets_apply(struct settings *settings, char reason[REASON_SIZE]);
 /* ==== Settings show (settings_show.c) ===================================== */
 
 /* The settings as they hold, and who said each. */
+
+/* A command for reports, whose arguments may be secret. Accepts NULL. */
+const char *settings_hide_arguments(const char *command,
+                                    char out[STATE_PATH_SIZE]);
 
 /* Lines that `--config` takes. Files of secrets are named, not read. */
 void settings_show(const struct settings *settings, const char *state,

@@ -223,22 +223,24 @@ static bool take_value(struct settings_reader *reader, const char *name,
     const struct source_type *type =
         settings_source_type(reader->settings, name);
     bool is_flag = type != NULL && !type->has_place;
-    /* An argument that is not checked can be any text, such as a path. */
-    bool is_text = type != NULL ? !is_flag && type->check == NULL
-                                : key != NULL && is_free_text(key);
     bool is_command = key != NULL && key->is_command;
+    /* An argument that is not checked can be any text, such as a path. */
+    bool is_text = type != NULL
+                       ? !is_flag && type->check == NULL
+                       : is_command || (key != NULL && is_free_text(key));
     const char *comment = cut_comment(value, is_command);
 
     value = trim(value);
     value = is_command ? value : unquote(value);
     if (is_text && *comment != '\0' && !is_blank(*comment)) {
-        warn(reader, "the value is cut short by the comment", comment,
+        warn(reader, "the value is cut short by the comment",
+             is_command ? "***" : comment,
              "if the semicolon belongs to the value, put the whole value in "
              "quotes");
     }
     if (is_text &&
         (strstr(value, " #") != NULL || strstr(value, "\t#") != NULL)) {
-        warn(reader, "# is part of the value", value,
+        warn(reader, "# is part of the value", is_command ? "***" : value,
              "a comment after a value starts with a semicolon");
     }
     if (is_flag && strcmp(value, "no") == 0) {

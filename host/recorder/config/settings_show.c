@@ -9,11 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base_cli.h"
 #include "hook.h"
 #include "protocol_mqtt.h"
 #include "remote_settings.h"
 #include "setting_keys.h"
 #include "source_type.h"
+
+#define HIDDEN_ARGUMENTS " ***"
 
 #define NUMBER_SIZE 32   /* of a number as text */
 #define ORIGIN_SIZE 4200 /* a path and a line number */
@@ -71,17 +74,46 @@ static const char *format_origin(const struct setting_origin *origin,
     return text;
 }
 
+const char *settings_hide_arguments(const char *command,
+                                    char out[STATE_PATH_SIZE]) {
+    size_t end;
+
+    if (command == NULL) {
+        return NULL;
+    }
+    end = strspn(command, " \t");
+    while (strchr(" \t", command[end]) == NULL) {
+        size_t size = quoted_size(command, end);
+
+        end += size != 0 ? size : 1;
+    }
+    return command[end + strspn(command + end, " \t")] == '\0'
+               ? command
+               : state_path(out, "%.*s" HIDDEN_ARGUMENTS, (int)end, command);
+}
+
+bool setting_check_command(const char *value, char reason[REASON_SIZE]) {
+    char shown[STATE_PATH_SIZE];
+
+    return settings_hide_arguments(value, shown) == value ||
+           strcmp(shown, value) != 0 ||
+           setting_refuse(reason, "invalid command", value,
+                          "--show has hidden its arguments; put them back");
+}
+
 /* The keys of a stream have no origin. */
 static void show_line(const struct shown *shown, const struct setting_key *key,
                       const struct setting_origin *origin, const char *value) {
     const char *name = key->alias != NULL ? key->alias : key->name;
     const char *quote;
     char place[ORIGIN_SIZE];
+    char command[STATE_PATH_SIZE];
     int width;
 
     if (value == NULL) {
         return;
     }
+    value = key->is_command ? settings_hide_arguments(value, command) : value;
     quote = key->is_command ? "" : choose_quote(value);
     width = (int)(strlen(name) + strlen(value));
     (void)fprintf(shown->out, "%s = %s%s%s", name, quote, value, quote);

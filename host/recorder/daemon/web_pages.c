@@ -297,6 +297,11 @@ static void write_key(const struct setting_key *key, const void *target,
             json_text(json, NULL, key->get(target, i));
         }
         json_close(json, ']');
+    } else if (key->is_command) {
+        char shown[STATE_PATH_SIZE];
+
+        json_text(json, key->name,
+                  settings_hide_arguments(*(char *const *)member, shown));
     } else if (key->kind == SETTING_TEXT) {
         json_text(json, key->name, *(char *const *)member);
     } else if (key->kind == SETTING_BOOLEAN) {
