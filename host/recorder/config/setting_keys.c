@@ -105,7 +105,7 @@ const struct setting_topic setting_topics[TOPIC_COUNT] = {
 
 /* A prefix of several options means the first one, so add new rows last. */
 const struct setting_key setting_keys[] = {
-    {"stdin", "STREAM", TOPIC_STREAM, 1, SOURCE("`yes`"),
+    {"stdin", "STREAM", TOPIC_STREAM, 1, SOURCE("boolean"),
      .help = "record lines from standard input until it ends",
      .details = "Only one stream can."},
     {"follow", "STREAM=FILE", TOPIC_STREAM, 2, SOURCE("path"),
@@ -114,7 +114,7 @@ const struct setting_key setting_keys[] = {
     {"udp", "STREAM=PORT", TOPIC_STREAM, 3, SOURCE("address"),
      .help = "record UDP datagrams, each with one or more lines; PORT listens "
              "on 127.0.0.1, ADDRESS:PORT on that address"},
-    {"post", "STREAM", TOPIC_STREAM, 4, SOURCE("`yes`"),
+    {"post", "STREAM", TOPIC_STREAM, 4, SOURCE("boolean"),
      .help = "record rows posted over HTTP; requires --http"},
     {"by-name", "STREAM", TOPIC_STREAM, BOOLEAN_BY(setting_store_by_name),
      OF_STREAM(by_name),
@@ -146,7 +146,7 @@ const struct setting_key setting_keys[] = {
              "disables it",
      .details = "Detection needs at least " DIGITS(SETTINGS_WATCH_LEAST) "."},
     {"exec", "PROGRAM", TOPIC_GENERAL, TEXT("command"), OF(exec),
-     .is_command = true, .check = setting_check_command,
+     .is_command = true, .check = setting_check_command, .can_be_no = true,
      .help = "run PROGRAM with the arguments KIND STREAM TEXT for each "
              "notification; the manual lists the kinds under Metrics and "
              "events",
@@ -192,6 +192,7 @@ const struct setting_key setting_keys[] = {
              "train-bottleneck`",
      .details = "Requires `join`."},
     {"record-events", "FILE", TOPIC_SWARM, TEXT("path"), OF(record_events),
+     .can_be_no = true,
      .help = "write the node's event log to FILE for `qres-sim replay`; it "
              "excludes the secret key",
      .details = "Requires `join`."},
@@ -333,7 +334,7 @@ const struct setting_key setting_keys[] = {
     {"mqtt-key-file", "FILE", TOPIC_MQTT, TEXT("path"), OF(mqtt.key_file),
      .help = "unencrypted PEM key of the client certificate"},
     {"mqtt-events", "TOPIC", TOPIC_MQTT, TEXT("topic"), OF(mqtt.events),
-     .check = settings_mqtt_check_events,
+     .can_be_no = true, .check = settings_mqtt_check_events,
      .help = "publish each notification as JSON to TOPIC"},
     {"mqtt-naming", "NAME", TOPIC_MQTT, TEXT("`qres` or `telegraf`"),
      OF(mqtt.naming), .choices = "qres telegraf", .initial = "qres",
@@ -435,7 +436,7 @@ const struct setting_key setting_keys[] = {
                 "`_` or `.`. The default is in "
                 "`STATE/forward/site`; notifications use the plain host name."},
     {"receive", "TOPIC", TOPIC_FORWARD, TEXT("topic"), OF(forward.receive),
-     .check = settings_forward_check_topic,
+     .can_be_no = true, .check = settings_forward_check_topic,
      .help = "store the rows that other recorders forward to TOPIC; requires "
              "--mqtt and --receive-secret-file, but no other source"},
     {"receive-secret-file", "PATH", TOPIC_FORWARD, TEXT("path"),

@@ -80,6 +80,7 @@ struct setting_key {
     bool is_of_stream;
     bool can_repeat;
     bool is_command; /* its quotes are kept, and its arguments not shown */
+    bool can_be_no;  /* the text `no` leaves it unset */
     bool is_quiet;   /* --show omits its default */
 };
 

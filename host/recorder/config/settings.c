@@ -345,6 +345,9 @@ bool settings_put(struct settings *settings, const char *stream,
     if (!found->can_repeat && settings_origin(settings, key) != NULL) {
         return setting_refuse(reason, "duplicate key", key, "set it only once");
     }
+    if (found->can_be_no && strcmp(value, "no") == 0) {
+        return true;
+    }
     number = (size_t)(found - setting_keys);
     settings->is_seen[number] = true;
     settings->origins[number] = settings->origin;

@@ -217,6 +217,19 @@ static bool is_free_text(const struct setting_key *key) {
             strcmp(key->type, "path") == 0);
 }
 
+/* `words` has a space on both sides of each. Ignores case and quotes. */
+static bool is_among(const char *value, const char *words) {
+    char word[12];
+
+    value += strspn(value, "\"'");
+    (void)snprintf(word, sizeof word, " %.*s ", (int)strcspn(value, "\"'"),
+                   value);
+    for (char *at = word; *at != '\0'; at++) {
+        *at = (char)tolower((unsigned char)*at);
+    }
+    return strstr(words, word) != NULL;
+}
+
 static bool take_value(struct settings_reader *reader, const char *name,
                        char *value) {
     const struct setting_key *key = setting_key_find(name);
@@ -243,9 +256,13 @@ static bool take_value(struct settings_reader *reader, const char *name,
         warn(reader, "# is part of the value", is_command ? "***" : value,
              "a comment after a value starts with a semicolon");
     }
-    if (is_flag && strcmp(value, "no") == 0) {
-        warn(reader, "this key enables its source whatever its value:", name,
-             "remove the section to disable the stream");
+    if (is_flag && is_among(value, " no false off 0 ")) {
+        reader->idle_line = 0; /* the section is disabled, not incomplete */
+        return true;
+    }
+    if (is_flag && *value != '\0' && !is_among(value, " yes true on 1 ")) {
+        return setting_refuse(reader->reason, "invalid value", value,
+                              "expected yes or no");
     }
     return put_key(reader, name, value);
 }
