@@ -148,7 +148,13 @@ static int print_variables(const struct notify_delivery *delivery,
 static int start_run(struct program_run *run) {
     struct program_target *program = run->program;
     const struct notification *own = run->delivery->notification;
-    const char *event[EVENT_ARGUMENTS] = {own->kind, own->stream, own->line};
+    /* Devices choose names, which must not pass for an option or a @FILE. */
+    const bool has_dash = own->stream[0] == '-';
+    const bool needs_space = own->line[0] == '-' || own->line[0] == '@';
+    const char *event[EVENT_ARGUMENTS] = {
+        own->kind,
+        STATE_PATH("%s%s", has_dash ? "%2D" : "", own->stream + has_dash),
+        STATE_PATH("%s%s", needs_space ? " " : "", own->line)};
     const char *variables[VARIABLE_COUNT + 1] = {0};
     const struct child_config config = {.loop = program->hook->loop,
                                         .program = program->name,
