@@ -11,11 +11,11 @@ string(REPLACE "!" "" posix_paths "${posix_paths}")
 # The starts of the paths that the file tools omit.
 string(JOIN "|" full_build_paths
   apps/qres/bench/bench_peers apps/qres/beside_program
-  "apps/qres/commands/(cert|model|proof|swarm)_"
+  "apps/qres/commands/(cert|model|proof|swarm|token)_"
   host/base/os/child_process
   host/protocol/client/curl_ host/protocol/http/
   "host/protocol/mqtt/mqtt_(client|dial|library|outbox|packets)"
-  host/recorder/
+  host/recorder/ host/store/tokens/
   "host/replica/forward/forward_(http|mqtt|sender)"
   "host/swarm/crypto/(link_config|node_keys|public_sum|ristretto|sodium_)"
   "host/swarm/(fleet|history|masking|member|exact|proof)/")

@@ -386,6 +386,20 @@ const struct cli_command command_table[COMMAND_COUNT] = {
          1, 2,
          "qres restore --state restored copy\n"
          "qres restore --state data copy oven --from 2016-02-01\n"},
+    [COMMAND_TOKEN] =
+        {"token", "create NAME | list | revoke NAME",
+         "create, list and revoke the HTTP tokens of a recorder" POSIX_NOTE,
+         "Changes apply at once, also to a running recorder.\n"
+         "create\tprint a new token. Only its hash is stored, so it cannot be "
+         "shown again\n"
+         "list\tprint the name, role and limits of each token, except those "
+         "in token files\n"
+         "revoke\tdelete a token, and end its open connections",
+         1, 2,
+         "qres token create night-shift --role operate --state data\n"
+         "qres token create north --role write --database plant --state data\n"
+         "qres token list --state data\n"
+         "qres token revoke north --state data\n"},
     [COMMAND_SWARM] =
         {"swarm", "ACTION [ARGUMENT...]",
          "train a model on several machines, without a server" POSIX_NOTE,
@@ -500,6 +514,7 @@ command_run *const command_runs[COMMAND_COUNT] = {
     [COMMAND_NODE] = POSIX_ONLY(run_node),
     [COMMAND_BACKUP] = POSIX_ONLY(run_backup),
     [COMMAND_RESTORE] = POSIX_ONLY(run_restore),
+    [COMMAND_TOKEN] = FULL_ONLY(run_token),
     [COMMAND_SWARM] = FULL_ONLY(run_swarm),
     [COMMAND_CERT] = FULL_ONLY(run_cert),
     [COMMAND_PROOF] = FULL_ONLY(run_proof),

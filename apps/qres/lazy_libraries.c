@@ -176,6 +176,8 @@ LAZY(SODIUM, int, crypto_generichash_blake2b_update, 3,
      crypto_generichash_blake2b_state *, bytes_in, wide_size)
 LAZY(SODIUM, int, crypto_generichash_blake2b_final, 3,
      crypto_generichash_blake2b_state *, bytes_out, size_t)
+LAZY(SODIUM, char *, sodium_bin2hex, 4, char *, size_t, bytes_in, size_t)
+LAZY(SODIUM, int, crypto_hash_sha256, 3, bytes_out, bytes_in, wide_size)
 LAZY(SODIUM, int, crypto_hash_sha256_init, 1, crypto_hash_sha256_state *)
 LAZY(SODIUM, int, crypto_hash_sha256_update, 3, crypto_hash_sha256_state *,
      bytes_in, wide_size)

@@ -557,6 +557,8 @@ static const struct cli_option last_option_table[] = {
      KNOWN_BY(UPLINK), 0, OPTION_FLAG},
     {"json", NULL, NULL, "for status and peers: print the report as JSON",
      FIELD(json), KNOWN_BY(NODE), 0, OPTION_FLAG},
+    {"json", NULL, NULL, "for list: print the tokens as JSON", FIELD(json),
+     KNOWN_BY(TOKEN), 0, OPTION_FLAG},
     {"quiet", NULL, NULL,
      "suppress status messages and reports, but not errors", FIELD(quiet),
      ALL & ~(REPORTERS | KNOWN_BY(HELP)), 'q', OPTION_FLAG},
@@ -592,12 +594,28 @@ static bool store_types(struct options *options, const char *value,
     return true;
 }
 
+static bool store_limit(struct options *options, const char *option,
+                        const char *value, char message[CLI_MESSAGE_SIZE]) {
+    if (options->limit_count == OPTIONS_LIMIT_MAX) {
+        (void)snprintf(message, CLI_MESSAGE_SIZE,
+                       "too many databases and streams; use at most %d",
+                       OPTIONS_LIMIT_MAX);
+        return false;
+    }
+    options->limits[options->limit_count].option = option;
+    options->limits[options->limit_count++].name = value;
+    return true;
+}
+
 static bool store_repeated(void *target, const struct cli_option *option,
                            const char *value, char message[CLI_MESSAGE_SIZE]) {
     struct options *options = target;
 
     if (option->field == FIELD(column_types)) {
         return store_types(options, value, message);
+    }
+    if (option->field == FIELD(limits)) {
+        return store_limit(options, option->name, value, message);
     }
     if (options->where_count == OPTIONS_WHERE_MAX) {
         (void)snprintf(message, CLI_MESSAGE_SIZE,
@@ -611,7 +629,7 @@ static bool store_repeated(void *target, const struct cli_option *option,
 
 static const struct cli_section help_sections[] = {
     {"Files", "compress decompress cat info verify append merge bench"},
-    {"Recorder", "query node check backup restore"},
+    {"Recorder", "query node token check backup restore"},
     {"Analysis", "anomalies watch forecast neuron"},
     {"Devices", "uplink packets stream train"},
     {"Federated learning", "swarm cert gene privacy proof"},

@@ -14,6 +14,7 @@
 #include "say.h"
 
 #define OPTIONS_WHERE_MAX  16
+#define OPTIONS_LIMIT_MAX  256
 #define OPTIONS_TYPES_SIZE 8192
 
 #define OPTION_NOT_GIVEN UINT32_MAX
@@ -154,6 +155,13 @@ struct options {
     bool check;
     bool repair;
     bool accept_loss;
+    uint32_t role;       /* enum token_role + 1; 0: not given */
+    uint32_t max_series; /* 0: not given */
+    struct {
+        const char *option; /* "database" or "stream" */
+        const char *name;
+    } limits[OPTIONS_LIMIT_MAX];
+    size_t limit_count;
     struct uplink_options uplink;
     bool local;
     bool no_freshness;
@@ -217,6 +225,7 @@ enum command_id {
     COMMAND_NODE,
     COMMAND_BACKUP,
     COMMAND_RESTORE,
+    COMMAND_TOKEN,
     COMMAND_SWARM,
     COMMAND_CERT,
     COMMAND_PROOF,
@@ -260,6 +269,7 @@ enum exit_code run_forecast(const struct options *options);
 enum exit_code run_node(const struct options *options);
 enum exit_code run_backup(const struct options *options);
 enum exit_code run_restore(const struct options *options);
+enum exit_code run_token(const struct options *options);
 enum exit_code run_swarm(const struct options *options);
 enum exit_code run_cert(const struct options *options);
 enum exit_code run_proof(const struct options *options);

@@ -11,8 +11,24 @@ static const struct cli_option swarm_option_table[] = {
      "/var/lib/qres for root and ~/.local/state/qres for other users)",
      FIELD(state),
      KNOWN_BY(BACKUP) | KNOWN_BY(RESTORE) | KNOWN_BY(CHECK) |
-         KNOWN_BY(FORECAST) | KNOWN_BY(QUERY) | KNOWN_BY(NODE) | KNOWN_BY(CERT),
+         KNOWN_BY(FORECAST) | KNOWN_BY(QUERY) | KNOWN_BY(NODE) |
+         KNOWN_BY(CERT) | KNOWN_BY(TOKEN),
      0, OPTION_TEXT},
+    {"role", "ROLE", "write=1 read=2 operate=3 full=4",
+     "for create: write (add rows), read, operate (read, acknowledge and "
+     "silence) or full",
+     FIELD(role), KNOWN_BY(TOKEN), 0, OPTION_CHOICE},
+    {"database", "NAME", NULL,
+     "for create: limit the token to this database; may be repeated",
+     FIELD(limits), KNOWN_BY(TOKEN), 0, OPTION_CUSTOM},
+    {"stream", "NAME", NULL,
+     "for create: limit the token to this stream or measurement; may be "
+     "repeated. With --database, both limits apply",
+     FIELD(limits), KNOWN_BY(TOKEN), 0, OPTION_CUSTOM},
+    {"max-series", "N", "100000000",
+     "for create with --role write: refuse new series while N of the active "
+     "ones come from this token",
+     FIELD(max_series), KNOWN_BY(TOKEN), 0, OPTION_COUNT},
     {"repair", NULL, NULL,
      "move damaged files to damage/files in the state directory, keep their "
      "readable rows, and rebuild derived files",

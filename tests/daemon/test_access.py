@@ -67,7 +67,7 @@ def write_only_token_reaches_only_its_routes(node):
     for route in [*routes, "GET /"]:
         method, path = re.sub("{.*}", "x", route).split()
         is_open = re.search(
-            "/(write|write_lp|query|ping|ready|health)$|POST.*samples", route
+            "/(write|write_lp|query|ping|ready|health|token)$|POST.*samples", route
         )
         status = server.ask(method, path, None, login(ADD)).status
         assert status not in (401, 403) if is_open else status == 403, (route, status)
@@ -141,7 +141,7 @@ def changes_are_logged_with_their_client(node):
     query(server, FULL, f"DELETE WHERE d = '{READ}'")
     query(server, FULL, "DELETE WHERE v > 1; DROP DATABASE unreached")
     assert "error" not in query(server, FULL, "; ".join(CHANGES), "GET").text
-    origin = r"statement from 127.0.0.1 \(HTTP\)"
+    origin = r"statement from token-file at 127.0.0.1 \(HTTP\)"
     assert logged(server, origin + ".*?: (.*)") == [
         'DELETE WHERE d = $d with {"d":"a"}',
         "DELETE ...",

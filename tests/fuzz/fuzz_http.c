@@ -19,6 +19,7 @@ enum action { SEND, REPEAT, READ, HALF_CLOSE, CLOSE, EVENTS, ACTION_COUNT };
 static struct http_server *server;
 static int clients[CLIENTS];
 static struct dice dice;
+static struct http_caller caller;
 
 /* ---- the handler -------------------------------------------------------- */
 
@@ -30,6 +31,11 @@ static void go_on(void *context) {
     } else {
         http_send(context, piece, dice_u8(&dice));
     }
+}
+
+static struct http_caller *find_caller(void *context, const char *secret) {
+    (void)context;
+    return strcmp(secret, TOKEN) == 0 ? &caller : NULL;
 }
 
 static struct http_route describe(void *context,
@@ -169,7 +175,7 @@ static void act(void) {
         *client = -1;
     } else {
         for (unsigned count = dice_u8(&dice); count > 0; count--) {
-            http_tell(server, "{}", 2);
+            http_tell(server, "", "{}", 2);
         }
     }
 }
@@ -177,7 +183,7 @@ static void act(void) {
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     static uv_loop_t loop;
     struct http_config config = {.loop = &loop,
-                                 .tokens = {TOKEN},
+                                 .find_caller = find_caller,
                                  .body_max = BODY_MAX,
                                  .rate_max = 1000,
                                  .screen = screen,
@@ -187,6 +193,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     int silent[2]; /* stands in for the listening socket */
 
     dice = (struct dice){data, size};
+    caller = (struct http_caller){0};
     FUZZ_REQUIRE(uv_loop_init(&loop) == 0);
     FUZZ_REQUIRE(socketpair(AF_UNIX, SOCK_STREAM, 0, silent) == 0);
     config.socket = silent[0];

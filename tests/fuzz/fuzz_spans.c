@@ -34,7 +34,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     int status;
 
     FUZZ_REQUIRE(body != NULL && out != NULL);
-    status = span_query_print(FUZZ_STATE, "5", body, out);
+    status = span_query_print(FUZZ_STATE, "5", "", body, out);
     FUZZ_REQUIRE(fclose(out) == 0);
     FUZZ_REQUIRE(strstr(answer, status == 0 ? "y{" : "n400 ") == answer);
     if (status == 0 && strstr(answer, "\"error\"") == NULL) {

@@ -130,6 +130,18 @@ static const struct {
      {.host = "hut", .password = "abcd"},
      "abcd",
      HTTP_WRONG_TOKEN},
+    {"unknown token where none is required",
+     {.host = "hut", .authorization = "Bearer abcd"},
+     NULL,
+     HTTP_WELCOME},
+    {"revoked token where none is required",
+     {.host = "hut", .authorization = "Bearer revoked"},
+     NULL,
+     HTTP_WRONG_TOKEN},
+    {"revoked token with a foreign name",
+     {.host = "other.example", .authorization = "Bearer revoked"},
+     "abcd",
+     HTTP_WRONG_HOST},
     {"multicast DNS", {.host = "Hut.local:80"}, NULL, HTTP_WELCOME},
     {"trailing dot", {.host = "hut.local."}, NULL, HTTP_WELCOME},
     {"another machine in .local",
@@ -147,12 +159,29 @@ static const struct {
     {"two aliases", {.host = "proxy.example, qresd"}, NULL, HTTP_WRONG_HOST},
 };
 
+static struct http_caller *find_caller(void *context, const char *secret) {
+    static struct http_caller holder;
+    static struct http_caller revoked = {.is_revoked = true};
+    const char *token = *(const char **)context;
+
+    if (strcmp(secret, "revoked") == 0) {
+        return &revoked;
+    }
+    return token != NULL && strcmp(secret, token) == 0 ? &holder : NULL;
+}
+
 static void knows_visitor(void **state) {
     size_t i = (size_t)*state;
-    const struct http_site site = {visitors[i].token, "hut", "bound.example",
-                                   "proxy.example, qresd"};
+    const char *token = visitors[i].token;
+    const struct http_site site = {.machine = "hut",
+                                   .name = "bound.example",
+                                   .aliases = "proxy.example, qresd",
+                                   .find_caller = find_caller,
+                                   .context = (void *)&token,
+                                   .requires_token = token != NULL};
+    struct http_caller *caller;
 
-    assert_int_equal(http_guard(&visitors[i].visitor, &site),
+    assert_int_equal(http_guard(&visitors[i].visitor, &site, &caller),
                      visitors[i].verdict);
 }
 

@@ -292,6 +292,14 @@ static inline bool shared_library_find(void *handle, const char *name,
     return found != NULL;
 }
 
+/* ==== Socket peer (socket_peer.c) ========================================= */
+
+/*
+ * Whether the other end of a TCP connection belongs to root or to the user of
+ * this process. False if it is remote or closed, or the system does not tell.
+ */
+bool socket_peer_is_trusted(int connection);
+
 /* ==== Status socket (status_socket.c) ===================================== */
 
 /*

@@ -32,6 +32,18 @@ static bool is_password(const char *word) {
     return strncmp(word, "p=", 2) == 0;
 }
 
+/* One connection has one user, so the system is asked once. */
+static struct http_caller *find_anonymous(struct http_exchange *exchange) {
+    const struct http_config *config = &exchange->server->config;
+
+    if (exchange->anonymous == NULL) {
+        exchange->anonymous = socket_peer_is_trusted(exchange->socket)
+                                  ? config->owner
+                                  : config->stranger;
+    }
+    return exchange->anonymous;
+}
+
 /* Also empties the parameter `p`, so that no handler can quote the token. */
 static enum http_verdict judge(struct http_exchange *exchange) {
     const struct http_server *server = exchange->server;
@@ -42,10 +54,13 @@ static enum http_verdict judge(struct http_exchange *exchange) {
         .authorization = http_syntax_header(exchange->syntax, "Authorization"),
         .is_ingest = exchange->flags.route.is_ingest};
     enum http_verdict verdict;
-    struct http_site site = {.token = server->config.tokens[HTTP_FULL_ACCESS],
-                             .machine = server->machine,
-                             .name = server->config.name,
-                             .aliases = server->config.aliases};
+    const struct http_site site = {.machine = server->machine,
+                                   .name = server->config.name,
+                                   .aliases = server->config.aliases,
+                                   .find_caller = server->config.find_caller,
+                                   .context = server->config.context,
+                                   .requires_token =
+                                       server->config.owner == NULL};
 
     /* HTTP/1.0 does not require Host, and a browser never omits it. */
     if (visitor.host == NULL && exchange->flags.is_old) {
@@ -57,15 +72,9 @@ static enum http_verdict judge(struct http_exchange *exchange) {
             request->words[i] = "p=";
         }
     }
-    verdict = http_guard(&visitor, &site);
-    request->token = HTTP_FULL_ACCESS;
-    for (unsigned i = HTTP_READ_ONLY;
-         i < HTTP_TOKEN_COUNT && verdict != HTTP_WELCOME; i++) {
-        site.token = server->config.tokens[i];
-        if (site.token != NULL && http_guard(&visitor, &site) == HTTP_WELCOME) {
-            request->token = (enum http_token)i;
-            verdict = HTTP_WELCOME;
-        }
+    verdict = http_guard(&visitor, &site, &request->caller);
+    if (verdict == HTTP_WELCOME && request->caller == NULL) {
+        request->caller = find_anonymous(exchange);
     }
     return verdict;
 }
@@ -78,7 +87,7 @@ static void refuse_visitor(struct http_exchange *exchange,
                     "more than 100 requests per second were rejected; check "
                     "the token and the Host and Origin headers");
     } else if (verdict == HTTP_WRONG_HOST &&
-               exchange->server->config.tokens[HTTP_FULL_ACCESS] != NULL) {
+               exchange->server->config.owner == NULL) {
         http_refuse_token(
             exchange, 403, "host",
             "missing or wrong token, or invalid Host header; send a valid "
@@ -95,15 +104,15 @@ static void refuse_visitor(struct http_exchange *exchange,
         http_refuse_token(
             exchange, 401, "token",
             exchange->flags.route.is_ingest
-                ? "missing or wrong token; send the content of token-file or "
-                  "write-token-file as the InfluxDB token or password"
-                : "missing or wrong token; send Authorization: Bearer TOKEN "
-                  "with the token in token-file");
+                ? "missing, wrong or revoked token; send one from `qres token "
+                  "create` or a token file as the InfluxDB token or password"
+                : "missing, wrong or revoked token; send one from `qres token "
+                  "create` or a token file as Authorization: Bearer TOKEN");
     }
 }
 
 size_t http_share(const struct http_exchange *exchange, size_t limit) {
-    return exchange->flags.token == HTTP_READ_ONLY ? limit - limit / 8 : limit;
+    return exchange->flags.caller->only_reads ? limit - limit / 8 : limit;
 }
 
 /* Reads leave a quarter to writes, and WebSockets a quarter to other reads. */
@@ -149,7 +158,7 @@ static bool check_rate(struct http_exchange *exchange, enum http_class kind) {
     char message[128];
 
     if (kind == HTTP_HEALTH ||
-        take_token(&server->admitted[kind][exchange->flags.token],
+        take_token(&exchange->flags.caller->admitted[kind],
                    server->config.rate_max)) {
         return true;
     }
@@ -187,7 +196,7 @@ bool http_admit(struct http_exchange *exchange) {
     flags->is_write = kind == HTTP_WRITE;
     flags->can_defer = kind == HTTP_READ || kind == HTTP_MONITOR;
     flags->is_upgrade = request->is_upgrade;
-    flags->token = request->token;
+    flags->caller = request->caller;
     if (check_rate(exchange, kind) &&
         (kind == HTTP_MONITOR || kind == HTTP_HEALTH || take_slot(exchange))) {
         return true;

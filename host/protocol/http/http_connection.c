@@ -240,9 +240,14 @@ static void update_poll(struct http_exchange *exchange) {
 }
 
 void http_connection_serve(struct http_exchange *exchange) {
-    bool is_open = (!has_decrypted_input(exchange) || receive(exchange)) &&
-                   http_connection_flush(exchange);
+    bool is_open;
 
+    if (http_is_revoked(exchange)) {
+        http_abort(exchange);
+        return;
+    }
+    is_open = (!has_decrypted_input(exchange) || receive(exchange)) &&
+              http_connection_flush(exchange);
     if (is_open && !exchange->is_blocked) {
         continue_output(exchange);
     }

@@ -129,20 +129,41 @@ void http_events_free(struct http_exchange *exchange) {
 
 /* ---- frames ------------------------------------------------------------- */
 
-void http_tell(struct http_server *server, const char *text, size_t size) {
+/* Passes over the events that are not for this caller. */
+static void skip_hidden_events(struct http_exchange *exchange) {
+    const struct http_server *server = exchange->server;
+    uint64_t *next = &exchange->listener->next_event;
+
+    while (server->config.may_receive != NULL && *next != server->event_count &&
+           server->event_count - *next <= EVENTS_KEPT) {
+        const struct event *event = &server->events[*next % EVENTS_KEPT];
+
+        if (server->config.may_receive(server->config.context,
+                                       exchange->flags.caller,
+                                       event->text + event->size)) {
+            return;
+        }
+        ++*next;
+    }
+}
+
+void http_tell(struct http_server *server, const char *topic, const char *text,
+               size_t size) {
     struct event *event = &server->events[server->event_count % EVENTS_KEPT];
-    char *copy = size > EVENT_MOST ? NULL : malloc(size);
+    char *copy = size > EVENT_MOST ? NULL : malloc(size + strlen(topic) + 1);
 
     if (copy == NULL) {
         return;
     }
     memcpy(copy, text, size);
+    memcpy(copy + size, topic, strlen(topic) + 1);
     free(event->text);
     *event = (struct event){copy, size};
     server->event_count++;
     for (struct http_exchange *each = server->exchanges; each != NULL;
          each = each->next) {
         if (each->phase == PHASE_EVENTS) {
+            skip_hidden_events(each); /* so that they do not count as missed */
             http_schedule(each);
         }
     }
@@ -184,6 +205,7 @@ bool http_events_send(struct http_exchange *exchange) {
         if (!wslay_event_want_read(listener->frames)) {
             return false; /* the close frame has been sent */
         }
+        skip_hidden_events(exchange);
         if (listener->next_event != exchange->server->event_count &&
             !queue_event(listener, exchange->server)) {
             return false;

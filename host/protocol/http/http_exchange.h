@@ -43,7 +43,7 @@ enum http_phase {
 };
 
 struct event {
-    char *text;
+    char *text; /* followed by the topic, as a string */
     size_t size;
 };
 
@@ -62,12 +62,12 @@ struct http_body {
 /* Zeroed for each request. */
 struct http_flags {
     struct http_route route;
-    enum http_token token;
-    bool is_head;         /* the response has no body */
-    bool is_old;          /* HTTP/1.0 has no chunks */
-    bool is_last;         /* the connection ends with the response */
-    bool has_unread_body; /* a response now must be the last */
-    bool is_admitted;     /* counted in the server's `active` */
+    struct http_caller *caller; /* NULL until it is admitted */
+    bool is_head;               /* the response has no body */
+    bool is_old;                /* HTTP/1.0 has no chunks */
+    bool is_last;               /* the connection ends with the response */
+    bool has_unread_body;       /* a response now must be the last */
+    bool is_admitted;           /* counted in the server's `active` */
     bool is_write;
     size_t granted_size; /* see http_grant_body() */
     bool is_upgrade;
@@ -90,7 +90,8 @@ struct http_exchange {
     uv_poll_t poll;
     int socket;
     struct net_endpoint peer;
-    struct tls_session *tls; /* or NULL */
+    struct http_caller *anonymous; /* of the peer; NULL until it is needed */
+    struct tls_session *tls;       /* or NULL */
     int poll_events;
     int input_event; /* the one that lets it receive, or 0 */
     enum http_phase phase;
@@ -115,12 +116,6 @@ struct http_exchange {
     struct http_listener *listener; /* in PHASE_EVENTS */
 };
 
-/* A token bucket that holds two seconds' worth of requests. */
-struct http_bucket {
-    uint64_t used; /* thousandths of a request */
-    uint64_t updated_ms;
-};
-
 struct http_server {
     struct http_config config;
     uv_poll_t accepts;
@@ -142,11 +137,14 @@ struct http_server {
     struct qres_buffer spare_body; /* kept until the next tick */
     size_t taken_size;             /* by http_take_body() */
     size_t body_memory[3];         /* of reads, writes and granted bodies */
-    struct http_bucket admitted[HTTP_CLASS_COUNT][HTTP_TOKEN_COUNT];
     struct http_bucket rejected;
     struct event events[EVENTS_KEPT];
     uint64_t event_count; /* so far */
 };
+
+static inline bool http_is_revoked(const struct http_exchange *exchange) {
+    return exchange->flags.caller != NULL && exchange->flags.caller->is_revoked;
+}
 
 /* http_server.c */
 /* Serves a connected socket, or closes it. */
@@ -177,7 +175,7 @@ void http_request_end(struct http_exchange *exchange);
 bool http_admit(struct http_exchange *exchange);
 /* Undoes http_admit(), if that counted the request. */
 void http_release(struct http_exchange *exchange);
-/* The read-only token leaves an eighth of a limit to the other tokens. */
+/* Callers that only read leave an eighth of a limit to the others. */
 size_t http_share(const struct http_exchange *exchange, size_t limit);
 
 /* http_body.c: each returns false after refusing the request. */

@@ -86,19 +86,6 @@ static bool is_same_site(const char *origin, const char *host) {
     return false;
 }
 
-/* Takes as long wherever the two differ. */
-static bool is_token(const char *said, const char *token) {
-    size_t size = strlen(token);
-    size_t said_size = strlen(said);
-    volatile unsigned char difference = size != said_size;
-
-    for (size_t i = 0; i < said_size; i++) {
-        difference |=
-            (unsigned char)(said[i] ^ token[size == 0 ? 0 : i % size]);
-    }
-    return difference == 0 && size != 0;
-}
-
 /* What stands behind the first colon of what was coded; false: none does. */
 static bool read_password(const char *coded, char out[PASSWORD_SIZE]) {
     static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
@@ -129,46 +116,50 @@ static bool read_password(const char *coded, char out[PASSWORD_SIZE]) {
     return !is_name && coded[strspn(coded, "=")] == '\0';
 }
 
-/* Programs bear it; browsers ask their user for a name and a password. */
-static bool brings_token(const char *said, const char *token) {
-    static const char bearer[] = "Bearer ";
-    static const char basic[] = "Basic ";
-    char password[PASSWORD_SIZE];
+/* The rest of an Authorization header of that scheme, or NULL. */
+static const char *after_scheme(const char *header, const char *scheme) {
+    size_t size = strlen(scheme);
 
-    if (strncasecmp(said, bearer, sizeof bearer - 1) == 0) {
-        return is_token(said + sizeof bearer - 1, token);
-    }
-    return strncasecmp(said, basic, sizeof basic - 1) == 0 &&
-           read_password(said + sizeof basic - 1, password) &&
-           is_token(password, token);
+    return strncasecmp(header, scheme, size) == 0 ? header + size : NULL;
 }
 
-/* InfluxDB clients send `Token TOKEN`, `Token USER:TOKEN` or a password. */
-static bool has_influx_token(const char *header, const char *password,
-                             const char *token) {
-    static const char scheme[] = "Token ";
-    const char *colon = strchr(header, ':');
+/*
+ * Programs send a bearer token, and browsers a name and a password. InfluxDB
+ * clients also send `Token TOKEN`, `Token USER:TOKEN` or a parameter.
+ */
+static struct http_caller *find_holder(const struct http_visitor *visitor,
+                                       const struct http_site *site) {
+    const char *header =
+        visitor->authorization == NULL ? "" : visitor->authorization;
+    const char *basic = after_scheme(header, "Basic ");
+    const char *influx =
+        visitor->is_ingest ? after_scheme(header, "Token ") : NULL;
+    const char *colon = influx != NULL ? strchr(influx, ':') : NULL;
+    char password[PASSWORD_SIZE];
+    const char *const secrets[] = {
+        after_scheme(header, "Bearer "),
+        basic != NULL && read_password(basic, password) ? password : NULL,
+        influx, colon != NULL ? colon + 1 : NULL,
+        visitor->is_ingest ? visitor->password : NULL};
+    struct http_caller *caller = NULL;
 
-    if (strncasecmp(header, scheme, sizeof scheme - 1) == 0 &&
-        (is_token(header + sizeof scheme - 1, token) ||
-         (colon != NULL && is_token(colon + 1, token)))) {
-        return true;
+    for (size_t i = 0; i < sizeof secrets / sizeof *secrets; i++) {
+        if (caller == NULL && secrets[i] != NULL) {
+            caller = site->find_caller(site->context, secrets[i]);
+        }
     }
-    return password != NULL && is_token(password, token);
+    return caller;
 }
 
 enum http_verdict http_guard(const struct http_visitor *visitor,
-                             const struct http_site *site) {
-    const char *token = site->token;
+                             const struct http_site *site,
+                             struct http_caller **caller) {
     const char *host = visitor->host == NULL ? "" : visitor->host;
     const char *origin = visitor->origin == NULL ? "" : visitor->origin;
-    const char *said =
-        visitor->authorization == NULL ? "" : visitor->authorization;
-    bool has_token =
-        token != NULL && (brings_token(said, token) ||
-                          (visitor->is_ingest &&
-                           has_influx_token(said, visitor->password, token)));
+    bool has_token;
 
+    *caller = find_holder(visitor, site);
+    has_token = *caller != NULL && !(*caller)->is_revoked;
     /*
      * A site that points its name at this machine does not have the token. It
      * gets no 401 either, which would make the browser ask its user for it.
@@ -179,5 +170,7 @@ enum http_verdict http_guard(const struct http_visitor *visitor,
     if (origin[0] != '\0' && !is_same_site(origin, host)) {
         return HTTP_WRONG_ORIGIN;
     }
-    return token == NULL || has_token ? HTTP_WELCOME : HTTP_WRONG_TOKEN;
+    return has_token || (*caller == NULL && !site->requires_token)
+               ? HTTP_WELCOME
+               : HTTP_WRONG_TOKEN;
 }

@@ -195,7 +195,10 @@ static void run_handler(struct http_exchange *exchange) {
 
     exchange->request.body = exchange->body.bytes.data;
     exchange->request.body_size = exchange->body.bytes.size;
-    server->config.ask(server->config.context, &exchange->request, exchange);
+    if (!http_is_revoked(exchange)) {
+        server->config.ask(server->config.context, &exchange->request,
+                           exchange);
+    }
     release_input(exchange);
     if (exchange->flags.can_defer) {
         server->read_ns += uv_hrtime() - start_ns;

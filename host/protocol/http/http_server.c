@@ -221,6 +221,16 @@ void http_leave(struct http_server *server) {
     server->is_leaving = true;
 }
 
+void http_revoke(struct http_server *server, struct http_caller *caller) {
+    caller->is_revoked = true;
+    for (struct http_exchange *each = server->exchanges; each != NULL;
+         each = each->next) {
+        if (http_is_revoked(each)) {
+            http_schedule(each);
+        }
+    }
+}
+
 void http_close(struct http_server *server) {
     while (server->exchanges != NULL) {
         (void)http_connection_flush(server->exchanges);

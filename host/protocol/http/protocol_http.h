@@ -69,12 +69,25 @@ enum http_class {
     HTTP_CLASS_COUNT
 };
 
-enum http_token {
-    HTTP_FULL_ACCESS, /* also without a token, if none is required */
-    HTTP_READ_ONLY,
-    HTTP_WRITE_ONLY,
-    HTTP_TOKEN_COUNT
+/* A token bucket that holds two seconds' worth of requests. */
+struct http_bucket {
+    uint64_t used; /* thousandths of a request */
+    uint64_t updated_ms;
 };
+
+/* The sender of requests. It belongs to the handler and outlives the server. */
+struct http_caller {
+    bool only_reads; /* it leaves some capacity to the others */
+    bool is_revoked; /* set by http_revoke() */
+    struct http_bucket admitted[HTTP_CLASS_COUNT];
+};
+
+/*
+ * Returns the holder of a token or password, or NULL. A request with an unknown
+ * one counts as anonymous; return a revoked caller to prevent that.
+ */
+typedef struct http_caller *http_caller_finder(void *context,
+                                               const char *secret);
 
 /* What the server must know about a route even to refuse a request for it. */
 struct http_route {
@@ -99,7 +112,7 @@ struct http_refusal {
 
 struct http_request {
     enum http_method method;
-    enum http_token token;
+    struct http_caller *caller;
     const char *path;                   /* without escapes */
     const char *words[HTTP_WORDS_MOST]; /* the same */
     unsigned word_count;
@@ -128,12 +141,17 @@ struct http_config {
     void *loop;             /* uv_loop_t */
     int socket;             /* of TCP, listens; the server closes it */
     struct tls_server *tls; /* or NULL, for plain HTTP */
-    /* Each may be NULL. Without the first, no token is required. */
-    const char *tokens[HTTP_TOKEN_COUNT];
+    http_caller_finder *find_caller;
+    /*
+     * The callers of requests without a token: from root or this process's user
+     * on this machine, and from anyone else. If NULL, a token is required.
+     */
+    struct http_caller *owner;
+    struct http_caller *stranger;
     const char *name;    /* accepted in Host besides the machine's; or NULL */
     const char *aliases; /* further such names, comma-separated; or NULL */
     size_t body_max;     /* bytes after decompression, 1 to 2^30 */
-    unsigned rate_max;   /* per second, class and token; at least 1 */
+    unsigned rate_max;   /* per second, class and caller; at least 1 */
     /*
      * Sees the head of an authenticated request, before its body is accepted.
      * Sets its class, or refuses it and returns false. If NULL, all are reads.
@@ -149,6 +167,9 @@ struct http_config {
     /* Optional. Only the method and the path of the request are valid. */
     struct http_route (*describe)(void *context,
                                   const struct http_request *request);
+    /* Optional. Whether a caller may receive an event of http_tell(). */
+    bool (*may_receive)(void *context, const struct http_caller *caller,
+                        const char *topic);
     /* Optional. Sees every call of http_refuse(). */
     void (*on_refusal)(void *context, const struct http_exchange *exchange,
                        const struct http_refusal *refusal);
@@ -175,6 +196,8 @@ void http_count(const struct http_server *server, struct http_counts *counts);
  * response ends its connection, so that the client's next request goes there.
  */
 void http_leave(struct http_server *server);
+/* Refuses its requests from now on, and resets those in progress. */
+void http_revoke(struct http_server *server, struct http_caller *caller);
 /* Sends finished answers, ends all connections and closes its handles. */
 void http_close(struct http_server *server);
 /* The loop has run to its end; NULL: nothing. */
@@ -249,7 +272,8 @@ void http_listen(struct http_exchange *exchange);
  * A JSON object to all who listen. Those who take them too slowly miss some,
  * and are told how many.
  */
-void http_tell(struct http_server *server, const char *text, size_t size);
+void http_tell(struct http_server *server, const char *topic, const char *text,
+               size_t size);
 
 /* ==== HTTP client (http_client.c) ========================================= */
 

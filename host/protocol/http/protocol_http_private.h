@@ -70,16 +70,20 @@ struct http_visitor {
     bool is_ingest;       /* accepts `password` and the scheme Token */
 };
 
-/* What the server accepts. All but `machine` may be NULL. */
+/* What the server accepts. `name` and `aliases` may be NULL. */
 struct http_site {
-    const char *token;   /* that each request must carry */
     const char *machine; /* its host name; NAME.local is accepted too */
     const char *name;    /* another host name */
     const char *aliases; /* further host names, comma-separated */
+    http_caller_finder *find_caller;
+    void *context;
+    bool requires_token;
 };
 
+/* Sets `caller` to the holder of the visitor's token, or to NULL. */
 enum http_verdict http_guard(const struct http_visitor *visitor,
-                             const struct http_site *site);
+                             const struct http_site *site,
+                             struct http_caller **caller);
 
 /* ==== Snappy block (snappy_block.c) ======================================= */
 

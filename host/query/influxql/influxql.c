@@ -105,7 +105,8 @@ static void run_statement(struct iql_query *query,
     if (statement->access != IQL_READS && query->request->is_read_only) {
         iql_warn(query, "%s was skipped; it requires POST and write access",
                  statement->form->keywords);
-    } else if (iql_check(query, query_control_check(&query->control))) {
+    } else if (iql_check_scope(query, statement) &&
+               iql_check(query, query_control_check(&query->control))) {
         bool uses_reserve =
             statement->access == IQL_CHANGES && statement->kind != IQL_SELECT;
         const struct space_loan loan =

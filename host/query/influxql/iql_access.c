@@ -1,9 +1,9 @@
 /*
- * iql_access.c: limits writers to adding, and logs statements that delete.
+ * iql_access.c: applies the rights of a token, and logs statements that delete.
  *
  * Module: query/influxql.
  */
-#include "iql_syntax.h"
+#include "query_influxql_private.h"
 
 #include <stdio.h>
 
@@ -22,19 +22,55 @@ static bool creates_with_policy(const struct iql_statement *statement) {
 
 void iql_check_additions(struct iql_query *query,
                          const struct iql_statement *statement) {
+    bool is_anonymous = query->request->is_anonymous;
+
     for (; statement != NULL && iql_is_ok(query); statement = statement->next) {
         bool has_policy = creates_with_policy(statement);
+        bool lists_databases = statement->kind == IQL_SHOW_DATABASES ||
+                               statement->kind == IQL_SHOW_RETENTION_POLICIES;
 
-        if (has_policy || (statement->access != IQL_CREATES &&
-                           statement->kind != IQL_SHOW_DATABASES &&
-                           statement->kind != IQL_SHOW_RETENTION_POLICIES)) {
-            (void)fault_set(&query->control.fault, QRES_E_STATE,
-                            "%s%s is not permitted, because this token can "
-                            "only add rows; use the token in token-file",
-                            statement->form->keywords,
-                            has_policy ? " ... WITH" : "");
+        if (statement->access == IQL_CREATES
+                ? has_policy
+                : is_anonymous || !lists_databases) {
+            (void)fault_set(
+                &query->control.fault, QRES_E_STATE,
+                "%s%s is not permitted, because %s can only add rows; send a "
+                "token from `sudo qres token create NAME --role %s`",
+                statement->form->keywords, has_policy ? " ... WITH" : "",
+                is_anonymous ? "other local users without a token"
+                             : "this token",
+                statement->access == IQL_READS ? "read" : "full");
         }
     }
+}
+
+void iql_check_database(struct iql_query *query, const char *database) {
+    if (database[0] != '\0' &&
+        !scope_has_database(query->request->scope, database)) {
+        iql_fail(query, SCOPE_REFUSAL);
+    }
+}
+
+/* The catalog hides other streams. These statements reach them without it. */
+bool iql_check_scope(struct iql_query *query,
+                     const struct iql_statement *statement) {
+    const char *scope = query->request->scope;
+    const char *keywords = statement->form->keywords;
+    bool changes_database =
+        statement->form->run == iql_change_database &&
+        (statement->access == IQL_CHANGES || creates_with_policy(statement));
+
+    if (statement->kind != IQL_SHOW_DATABASES) {
+        iql_check_database(query, iql_catalog_database(query, statement));
+    }
+    /* A continuous query runs with the rights of the recorder. */
+    if ((scope_is_limited(scope) && strstr(keywords, "CONTINUOUS") != NULL) ||
+        (scope_limits(scope, SCOPE_STREAM) && changes_database)) {
+        iql_fail(query,
+                 "%s can concern other streams; use a token without limits",
+                 keywords);
+    }
+    return iql_is_ok(query);
 }
 
 static bool log_statement(const struct iql_query *query,

@@ -46,6 +46,7 @@ const struct database_catalog *iql_catalog_databases(struct iql_query *query) {
         (void)iql_check(query, database_catalog_read(&query->catalog->databases,
                                                      query->request->state,
                                                      &(struct fault){0}));
+        query->catalog->databases.scope = query->request->scope;
     }
     if (query->catalog->databases.damage.result != QRES_OK) {
         iql_warn(query, "%s", query->catalog->databases.damage.reason);
@@ -246,6 +247,7 @@ static void search_source(struct stream_search *search,
     search->database = choose_given(
         source->database, iql_catalog_database(query, search->statement));
     search->policy = choose_source_policy(search, source);
+    iql_check_database(query, search->database);
     search->statement->streams->lacks_database |=
         database_find(search->databases, search->database) == NULL;
     (void)database_list_streams(
@@ -287,6 +289,7 @@ static void search_listed_names(const struct stream_search *search,
     } else if (database_resolve_stream(state, (const char *)pattern->name.text,
                                        name) &&
                !stream_name_is_internal(name) &&
+               scope_has_stream(query->request->scope, state, name) &&
                access(STATE_PATH("%s/archive/%s", state, name), F_OK) == 0) {
         add_found_stream(query, found, pattern->name, name);
     }
@@ -318,7 +321,8 @@ static void search_manifests(const struct stream_search *search,
         }
         name.size = stream_name_measurement(stream, text);
         if (iql_selects(query, pattern, name) &&
-            access(STATE_PATH("%s/archive/%s", state, stream), F_OK) != 0) {
+            access(STATE_PATH("%s/archive/%s", state, stream), F_OK) != 0 &&
+            scope_has_stream(query->request->scope, state, stream)) {
             add_found_stream(query, search->statement->streams, name, stream);
         }
     }

@@ -65,7 +65,11 @@ static void resolve_into_target(struct iql_query *query,
     struct iql_source *target = statement->target;
     const struct database_catalog *catalog = iql_catalog_databases(query);
 
-    if (catalog != NULL) {
+    if (!scope_has_database(query->request->scope, target->database != NULL
+                                                       ? target->database
+                                                       : database)) {
+        iql_fail(query, SCOPE_REFUSAL);
+    } else if (catalog != NULL) {
         bool has_database = target->database != NULL ||
                             target->policy != NULL || database[0] != '\0';
 
@@ -249,6 +253,10 @@ static uint64_t store_measurement(const struct iql_plan *plan,
         .measurement = target != NULL ? target->name : name,
         .delivery.state = query->request->state};
 
+    if (!scope_has_measurement(query->request->scope, into.measurement)) {
+        iql_fail(query, SCOPE_REFUSAL);
+        return 0;
+    }
     iql_select_rows(plan, name, &into.sink,
                     series.count != 0 || series.offset != 0);
     if (iql_is_ok(query) && into.has_equal_times) {

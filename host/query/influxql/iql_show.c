@@ -296,23 +296,43 @@ static void write_database(struct listing *listing, const char *name) {
 /* Clients need a database to reach shared streams. */
 static void show_databases(struct listing *listing,
                            const struct database_catalog *catalog) {
+    bool by_streams = scope_is_limited(catalog->scope) &&
+                      !scope_limits(catalog->scope, SCOPE_DATABASE);
     struct string_array streams = {0};
+    struct name_table owners = {0};
+    size_t count = 0;
 
     begin_table(listing, qres_cell_of("databases"),
                 (const char *[]){"name", NULL});
-    if (catalog->databases.count == 0) {
+    if (catalog->databases.count == 0 || by_streams) {
         (void)database_list_streams(catalog, "", NULL, qres_cell_of(""),
                                     &streams, &listing->query->control.fault);
     }
-    if (streams.count != 0) {
-        write_database(listing, DATABASE_DEFAULT);
+    /* A token that is limited to streams alone sees the owners of those. */
+    for (size_t i = 0; by_streams && i < streams.count; i++) {
+        struct stream_owner owner;
+
+        (void)stream_owner_read(catalog->state, streams.items[i], &owner,
+                                &(struct fault){0});
+        (void)iql_add_name(listing->query, &owners,
+                           qres_cell_of(owner.database));
     }
     for (size_t i = 0; i < catalog->databases.count; i++) {
-        if (!catalog->databases.items[i].is_dropped) {
-            write_database(listing, catalog->databases.items[i].name);
+        const char *name = catalog->databases.items[i].name;
+
+        if (!catalog->databases.items[i].is_dropped &&
+            (by_streams
+                 ? name_table_find(&owners, qres_cell_of(name)) != NAME_NONE
+                 : scope_has_database(catalog->scope, name))) {
+            write_database(listing, name);
+            count++;
         }
     }
+    if (count == 0 && streams.count != 0) {
+        write_database(listing, DATABASE_DEFAULT);
+    }
     iql_output_keep_table(listing->output);
+    name_table_free(&owners);
     string_array_free(&streams);
 }
 

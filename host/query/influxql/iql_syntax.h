@@ -392,6 +392,11 @@ bool iql_is_at_end(const struct iql_lexer *lexer);
 /* Fails the query if `only_adds` forbids any statement of the list. */
 void iql_check_additions(struct iql_query *query,
                          const struct iql_statement *statement);
+/* Fails the query if it names a database outside its scope. "" passes. */
+void iql_check_database(struct iql_query *query, const char *database);
+/* Fails the query and returns false if its scope forbids a statement. */
+bool iql_check_scope(struct iql_query *query,
+                     const struct iql_statement *statement);
 /* Runs a statement, and calls log_change() of the request if that applies. */
 void iql_run_logged(struct iql_query *query, struct iql_statement *statement,
                     struct iql_output *output);

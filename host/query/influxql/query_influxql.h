@@ -48,6 +48,9 @@ struct influxql_request {
      * DATABASE without a policy.
      */
     bool only_adds;
+    bool is_anonymous;  /* with it: refuses those SHOW statements too */
+    const char *scope;  /* of scope.h; or NULL */
+    const char *caller; /* the name of the token; or NULL */
     bool has_secret;    /* log_change() gets only the keywords of statements */
     bool marks_floats;  /* writes 21.0 instead of 21 */
     unsigned timeout_s; /* 0: no limit, as for any request with INTO */

@@ -87,6 +87,8 @@ struct hook {
     struct hook_listener listeners[HOOK_LISTENER_MAX];
     /* Called by hook_tell_written(); or NULL. */
     void (*has_written)(void *context);
+    /* Called when a command has changed the state directory; or NULL. */
+    void (*on_notice)(void *context);
     void *context;
     struct hook_quotas {
         struct hook_quota device_events;

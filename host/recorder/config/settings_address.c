@@ -5,7 +5,10 @@
  */
 #include "settings.h"
 #include "source_type.h"
+#include "state_file.h"
+#include "token_table.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static const struct {
@@ -53,6 +56,16 @@ bool settings_resolve(enum settings_socket socket, const char *text,
     return error == NULL;
 }
 
+/* The file outlives its last token, so a revocation cannot prevent a start. */
+static bool has_named_tokens(const struct settings *settings) {
+    char *state = state_folder(settings->state);
+    bool has_file =
+        state != NULL && platform_exists(STATE_PATH(TOKENS_PATH, state));
+
+    free(state);
+    return has_file;
+}
+
 bool settings_resolve_http(const struct settings *settings,
                            struct net_endpoint *endpoint,
                            char reason[REASON_SIZE]) {
@@ -64,16 +77,19 @@ bool settings_resolve_http(const struct settings *settings,
     }
     is_loopback = net_endpoint_is_loopback(endpoint);
     if (settings->token_file != NULL ||
-        (is_loopback && !settings->token_always)) {
+        (is_loopback && !settings->token_always) ||
+        has_named_tokens(settings)) {
         return true;
     }
     net_endpoint_address(endpoint, &numeric);
-    (void)snprintf(reason, REASON_SIZE,
-                   is_loopback ? "http: token-always requires a token-file, "
-                                 "even on the loopback address %.63s"
-                               : "http: %.63s is not a loopback address, so a "
-                                 "token-file is required",
-                   numeric.host);
+    (void)snprintf(
+        reason, REASON_SIZE,
+        is_loopback
+            ? "http: token-always requires a token-file or "
+              "`qres token create`, even on the loopback address %.63s"
+            : "http: %.63s is not a loopback address, so a "
+              "token-file is required, or a token from `qres token create`",
+        numeric.host);
     return false;
 }
 

@@ -34,11 +34,12 @@ struct health_causes {
     bool has_rule;
 };
 
-/* No token is needed for /health, so it names no rule or series. */
+/* No token is needed for /health, so it names no rule, series or token. */
 static void write_cause(void *context, struct alert *alert) {
     struct health_causes *causes = context;
     const char *cause = alert->key.series;
     bool is_rule = strncmp(cause, "rule:", strlen("rule:")) == 0;
+    size_t size = strcspn(cause, is_rule ? ":" : " ");
 
     if (strncmp(cause, "target:", strlen("target:")) == 0 ||
         (is_rule && causes->has_rule) || causes->count == HEALTH_CAUSE_MAX) {
@@ -49,7 +50,7 @@ static void write_cause(void *context, struct alert *alert) {
     }
     causes->has_rule |= is_rule;
     json_bytes(causes->json, NULL, cause,
-               is_rule ? strlen("rule") : strnlen(cause, HEALTH_CAUSE_SIZE));
+               size < HEALTH_CAUSE_SIZE ? size : HEALTH_CAUSE_SIZE);
 }
 
 void protection_write_health(struct hook *hook, struct json *json) {

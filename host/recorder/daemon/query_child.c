@@ -334,7 +334,7 @@ int stream_query_print(char **words) {
 
     prepare_output();
     if (strcmp(words[1], "spans") == 0) {
-        return span_query_print(words[0], words[2], words[3], stdout);
+        return span_query_print(words[0], words[2], words[3], words[4], stdout);
     }
     refusal = strcmp(words[1], "samples") == 0  ? answer_samples(&answer, words)
               : strcmp(words[1], "checks") == 0 ? answer_checks(&answer, words)
@@ -384,9 +384,12 @@ static bool answer_influxql(char **words, bool is_packed,
         .before_change = lift_time_limits,
         .parameters = words[8],
         .marks_floats = strcmp(words[9], "typed") == 0,
-        .only_adds = strcmp(words[10], "add") == 0,
+        .only_adds = strcmp(words[10], "all") != 0,
+        .is_anonymous = strcmp(words[10], "create") == 0,
         .origin = words[11],
         .has_secret = strcmp(words[12], "secret") == 0,
+        .scope = words[13],
+        .caller = words[14],
         .log_change = log_change,
         .records_damage = true,
         .write = send_rows,
@@ -404,6 +407,7 @@ static bool answer_influxql(char **words, bool is_packed,
         (void)printf("n%s %s",
                      result == QRES_E_ARG     ? "400 invalid"
                      : result != QRES_E_STATE ? "500 memory"
+                     : request.is_anonymous   ? "401 token"
                      : request.only_adds      ? "403 write-only"
                                               : "403 read-only",
                      fault.reason);

@@ -160,11 +160,11 @@ int stream_query_print(char **words);
 
 /*
  * STATE TEXT DATABASE EPOCH SECONDS POINTS read|streams|skip|write POLICY
- * PARAMETERS plain|typed add|all ORIGIN public|secret
+ * PARAMETERS plain|typed create|add|all ORIGIN public|secret SCOPE CALLER
  */
 #define INFLUXQL_PACKED_OPTION  "--influxql-msgpack"
 #define INFLUXQL_OPTION         "--influxql-json"
-#define INFLUXQL_ARGUMENT_COUNT 13
+#define INFLUXQL_ARGUMENT_COUNT 15
 
 /*
  * The same for InfluxQL. The error of a statement is in its result.

@@ -10,6 +10,7 @@
 #include "base_json.h"
 #include "protocol_http.h"
 #include "recorder_daemon.h"
+#include "token_table.h"
 
 struct http_exchange;
 struct http_request;
@@ -28,13 +29,11 @@ void protection_write_metrics(struct hook *hook, FILE *out);
 
 #define STATUS_REASON 320
 
-/*
- * A JSON object and its end of line, allocated; NULL without memory. `stamp`:
- * see membership_write().
- */
-char *status_text(struct status *status, uint64_t stamp);
-/* Adds the array "streams" to the open JSON object. */
-void status_write_streams(const struct status *status, struct json *json);
+/* Adds members to the open JSON object. `stamp`: see membership_write(). */
+void status_write(struct status *status, uint64_t stamp, struct json *json);
+/* Adds the array "streams", with those of a scope, to the open JSON object. */
+void status_write_streams(const struct status *status, const char *scope,
+                          struct json *json);
 /*
  * Whether all that comes can be kept; else `reason` says what is wrong with
  * the disk.
@@ -245,7 +244,36 @@ void uplink_status_write_metrics(const struct source_set *set, FILE *out);
 
 /* What the pages of the recorder share. */
 
-#define TOKEN_MOST 256
+#define TOKEN_MOST       256
+#define TOKEN_FILE_COUNT 3
+
+/* The holder of a token, or local users without one. */
+struct web_caller {
+    struct http_caller http; /* first, so that the pointers convert */
+    struct web_caller *next;
+    struct token token;
+    bool is_stranger; /* a local user who is neither root nor the recorder's */
+    struct series_budget series;
+    int64_t contact_s;         /* of its last write; or 0 */
+    struct net_address client; /* of that write */
+};
+
+/* The state of web_callers.c. */
+struct web_callers {
+    struct web_caller *first;
+    struct http_caller revoked; /* stands for all unknown named tokens */
+    uint64_t version;           /* of the file of named tokens */
+    char secrets[TOKEN_FILE_COUNT][TOKEN_MOST + 1]; /* to hide them; or "" */
+};
+
+/* What a route requires. A route without one is for the full role alone. */
+enum web_right {
+    RIGHT_FULL,
+    RIGHT_OPERATE,
+    RIGHT_READ,
+    RIGHT_WRITE,
+    RIGHT_ANY
+};
 
 /* The state of web_ingest.c. Zeroed is ready. */
 struct web_ingest {
@@ -262,7 +290,7 @@ struct query_process {
     struct child *child;   /* NULL: the place is free */
     struct reader *reader; /* NULL: it is idle, or about to exit */
     unsigned reuse_count;  /* further queries that it may run */
-    enum http_token token;
+    const struct http_caller *caller;
     uint64_t idle_ms; /* time of the loop at the end of its last query */
 };
 
@@ -302,7 +330,7 @@ struct web {
     struct net_address address; /* as configured */
     int socket;                 /* the server's */
     int dashboard;              /* its folder; -1: there is none */
-    char tokens[HTTP_TOKEN_COUNT][TOKEN_MOST + 1]; /* "": not set */
+    struct web_callers callers;
     struct web_refusals refusals;
     struct web_submission *submission; /* web_submission.c; or NULL */
     struct web_ingest ingest;
@@ -315,14 +343,36 @@ struct web_call {
     const struct http_request *request;
     const char *name; /* what stands in the path for {name} */
     struct http_exchange *exchange;
+    struct web_caller *caller;
 };
 
 typedef void web_page(const struct web_call *call);
 /* Adds members to the open JSON object. */
 typedef void web_writer(const struct web_call *call, struct json *json);
 
+/* web_callers.c */
+/* Sets the callers of `config`. Returns false after logging an error. */
+bool web_callers_open(struct web *web, bool is_loopback,
+                      struct http_config *config);
+/* Reads the named tokens of a struct web again. */
+void web_callers_refresh(void *context);
+void web_callers_free(struct web *web);
+void web_write_writers(const struct web *web, struct json *json);
+void web_write_writer_metrics(const struct web *web, FILE *out);
+
 /* web_access.c */
-bool web_read_tokens(struct web *web, struct http_config *config);
+/* Returns false after refusing the request. */
+bool web_require_right(const struct web_call *call, enum web_right right);
+/* Whether the caller's scope has a stream, given by its stored name. */
+bool web_covers(const struct web_call *call, const char *stream);
+/* The same for a typed name. Returns false after refusing the request. */
+bool web_require_stream(const struct web_call *call, const char *typed);
+/* The same for an alert, and for an event whose key has the stream `topic`. */
+bool web_covers_alert(const struct web_call *call, const struct alert *alert);
+bool web_covers_topic(void *web, const struct http_caller *caller,
+                      const char *topic);
+/* As status_writes(), but the reason tells the caller no more than it may know. */
+bool web_can_write(const struct web_call *call, char reason[STATUS_REASON]);
 /* Whether a text contains one of the tokens, even a truncated one. */
 bool web_has_token(const struct web *web, const char *text);
 /* Overwrites them with asterisks. */
@@ -335,7 +385,8 @@ void web_log_line(void *context, char *line);
 
 /* web_pages.c */
 web_page web_health;
-web_page web_status;
+web_writer web_write_status;
+web_writer web_write_token;
 web_writer web_peers;
 web_writer web_rounds;
 web_writer web_reputation;
@@ -380,7 +431,8 @@ web_page web_metrics;
 
 /* web_streams.c */
 void web_write_incident_metrics(const struct web *web, FILE *out);
-void web_write_stream_metrics(const struct source_set *set, FILE *out);
+void web_write_stream_metrics(const struct web_call *call, FILE *out);
+void web_write_limit_metrics(const struct source_set *set, FILE *out);
 
 /* web_child.c */
 void web_readers_open(struct web *web);
@@ -415,9 +467,9 @@ web_page web_influx_query;
 web_page web_stream_query;
 web_page web_spans;
 
-/* span_child.c: stream_query_print() for STATE spans TIMEOUT BODY. */
-int span_query_print(const char *state, const char *timeout_s, char *body,
-                     FILE *out);
+/* span_child.c: stream_query_print() for STATE spans TIMEOUT SCOPE BODY. */
+int span_query_print(const char *state, const char *timeout_s,
+                     const char *scope, char *body, FILE *out);
 
 /* web_influx.c */
 web_page web_influx_ping;

@@ -179,6 +179,9 @@ static void advance_call(struct inbox_call *call) {
 
     if (call->request[0] == INBOX_NOTICE) {
         source_deletes_refresh(set);
+        if (set->config.hook->on_notice != NULL) {
+            set->config.hook->on_notice(set->config.hook->context);
+        }
         end_call(call, INBOX_DONE, "");
     } else if (call->request[0] == INBOX_SYNC) {
         sync_acknowledged(call);

@@ -24,6 +24,7 @@ ARRAY_STRUCT(span_queries, struct span_query);
 
 struct span_answer {
     const char *state;
+    const char *scope;
     struct json json;
     struct query_control control;
     struct series_log log;
@@ -133,6 +134,9 @@ static int open_span_stream(struct span_answer *answer, const char *name) {
     if (!database_resolve_stream(answer->state, name, stream)) {
         return fault_set(&answer->control.fault, QRES_E_FOUND, NO_STREAM_TEXT);
     }
+    if (!scope_has_stream(answer->scope, answer->state, stream)) {
+        return fault_set(&answer->control.fault, QRES_E_STATE, SCOPE_REFUSAL);
+    }
     stream_snapshot_close(&answer->snapshot);
     answer->open_stream = name;
     return stream_snapshot_open_as(
@@ -164,8 +168,10 @@ static void write_span_series(struct span_answer *answer,
 }
 
 static void write_span_answer(const char *state, unsigned timeout_s,
+                              const char *scope,
                               const struct span_queries *queries, FILE *out) {
-    struct span_answer answer = {.state = state, .json.to = out};
+    struct span_answer answer = {
+        .state = state, .scope = scope, .json.to = out};
     struct fault *fault = &answer.control.fault;
 
     query_control_start(&answer.control, timeout_s);
@@ -185,14 +191,14 @@ static void write_span_answer(const char *state, unsigned timeout_s,
     series_log_free(&answer.log);
 }
 
-int span_query_print(const char *state, const char *timeout_s, char *body,
-                     FILE *out) {
+int span_query_print(const char *state, const char *timeout_s,
+                     const char *scope, char *body, FILE *out) {
     struct span_queries queries = {0};
     bool is_valid = body != NULL && parse_span_queries(body, &queries, out);
 
     if (is_valid) {
         (void)fputc('y', out);
-        write_span_answer(state, (unsigned)strtoul(timeout_s, NULL, 10),
+        write_span_answer(state, (unsigned)strtoul(timeout_s, NULL, 10), scope,
                           &queries, out);
     }
     ARRAY_FREE(&queries);

@@ -119,11 +119,16 @@ static void write_stream(const struct status *status,
     json_close(json, '}');
 }
 
-void status_write_streams(const struct status *status, struct json *json) {
+void status_write_streams(const struct status *status, const char *scope,
+                          struct json *json) {
     json_open(json, "streams", '[');
     for (size_t i = 0; i < status->set->count; i++) {
-        if (!status->set->sources[i].is_dropped) {
-            write_stream(status, &status->set->sources[i], json);
+        const struct source *source = &status->set->sources[i];
+
+        if (!source->is_dropped &&
+            scope_has_stream(scope, status->state,
+                             source->stream.config.name)) {
+            write_stream(status, source, json);
         }
     }
     json_close(json, ']');
@@ -150,7 +155,23 @@ static void write_limits(const struct source_set *set, struct json *json) {
     json_close(json, '}');
 }
 
-char *status_text(struct status *status, uint64_t stamp) {
+void status_write(struct status *status, uint64_t stamp, struct json *json) {
+    json_integer(json, "pid", getpid());
+    write_load(&status->load, json);
+    if (status->membership != NULL) {
+        membership_write(status->membership, stamp, json);
+    }
+    mqtt_link_write_status(status->mqtt, json);
+    forward_status_write(status, json);
+    notifier_status_write(status->notifier, json);
+    notifier_status_write_heartbeat(status->heartbeat, json);
+    status_write_streams(status, NULL, json);
+    write_limits(status->set, json);
+    protection_write_status(status->set->config.hook, json);
+}
+
+/* A JSON object and its line feed, allocated; NULL without memory. */
+static char *status_text(struct status *status, uint64_t stamp) {
     char *text = NULL;
     size_t size = 0;
     struct json json = {.to = open_memstream(&text, &size)};
@@ -159,18 +180,7 @@ char *status_text(struct status *status, uint64_t stamp) {
         return NULL;
     }
     json_open_compact(&json, NULL, '{');
-    json_integer(&json, "pid", getpid());
-    write_load(&status->load, &json);
-    if (status->membership != NULL) {
-        membership_write(status->membership, stamp, &json);
-    }
-    mqtt_link_write_status(status->mqtt, &json);
-    forward_status_write(status, &json);
-    notifier_status_write(status->notifier, &json);
-    notifier_status_write_heartbeat(status->heartbeat, &json);
-    status_write_streams(status, &json);
-    write_limits(status->set, &json);
-    protection_write_status(status->set->config.hook, &json);
+    status_write(status, stamp, &json);
     json_close(&json, '}');
     if (fclose(json.to) != 0) {
         free(text);

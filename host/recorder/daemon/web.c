@@ -21,83 +21,110 @@ static web_page post_pin;
 static web_page listen_to_events;
 static web_writer write_routes;
 
+/* The rights of a route whose handler applies the scope of a limited token. */
+#define SCOPED(name) RIGHT_##name, true
+
 /* docs/openapi.json has the same. */
 static const struct route {
     enum http_method method;
     const char *path;
+    enum web_right right;
+    bool is_scoped; /* otherwise, limited tokens are refused */
     web_page *page;
     web_writer *write; /* without a page: fills a JSON object */
     enum http_class kind;
     bool needs_swarm;
 } routes[] = {
-    {HTTP_GET, "/health", .page = web_health, .kind = HTTP_HEALTH},
-    {HTTP_GET, "/metrics", .page = web_metrics, .kind = HTTP_MONITOR},
-    {HTTP_GET, "/api", .write = write_routes},
-    {HTTP_GET, "/api/status", .page = web_status},
-    {HTTP_GET, "/api/stats", .write = web_write_stats},
-    {HTTP_GET, "/api/analytics", .write = web_write_analytics},
-    {HTTP_GET, "/api/config", .write = web_write_settings},
-    {HTTP_GET, "/api/brain/wisdom", .write = web_write_wisdom},
-    {HTTP_POST, "/api/swarm/start", .page = web_swarm_start,
+    {HTTP_GET, "/health", SCOPED(ANY), .page = web_health, .kind = HTTP_HEALTH},
+    {HTTP_GET, "/metrics", SCOPED(READ), .page = web_metrics,
+     .kind = HTTP_MONITOR},
+    {HTTP_GET, "/api", SCOPED(READ), .write = write_routes},
+    {HTTP_GET, "/api/status", SCOPED(READ), .write = web_write_status},
+    {HTTP_GET, "/api/stats", RIGHT_READ, .write = web_write_stats},
+    {HTTP_GET, "/api/analytics", SCOPED(READ), .write = web_write_analytics},
+    {HTTP_GET, "/api/config", RIGHT_READ, .write = web_write_settings},
+    {HTTP_GET, "/api/brain/wisdom", SCOPED(READ), .write = web_write_wisdom},
+    {HTTP_POST, "/api/swarm/start", RIGHT_FULL, .page = web_swarm_start,
      .kind = HTTP_WRITE},
-    {HTTP_POST, "/api/swarm/stop", .page = web_swarm_stop, .kind = HTTP_WRITE},
-    {HTTP_GET, "/api/v1/streams", .write = web_write_streams},
-    {HTTP_GET, "/api/v1/streams/{name}/samples", .page = web_stream_query},
-    {HTTP_POST, "/api/v1/streams/{name}/samples", .page = web_post,
+    {HTTP_POST, "/api/swarm/stop", RIGHT_FULL, .page = web_swarm_stop,
      .kind = HTTP_WRITE},
-    {HTTP_GET, "/api/v1/streams/{name}/forecast", .page = web_stream_query},
-    {HTTP_GET, "/api/v1/streams/{name}/estimates", .page = web_stream_query},
-    {HTTP_GET, "/api/v1/streams/{name}/checks", .page = web_stream_query},
-    {HTTP_POST, "/api/v1/spans", .page = web_spans},
-    {HTTP_GET, "/api/v1/query", .page = web_query},
-    {HTTP_POST, "/api/v1/query", .page = web_query},
-    {HTTP_GET, "/api/v1/peers", .write = web_peers, .needs_swarm = true},
-    {HTTP_GET, "/api/v1/rounds", .write = web_rounds, .needs_swarm = true},
-    {HTTP_GET, "/api/v1/reputation", .write = web_reputation,
+    {HTTP_GET, "/api/v1/token", SCOPED(ANY), .write = web_write_token},
+    {HTTP_GET, "/api/v1/streams", SCOPED(READ), .write = web_write_streams},
+    {HTTP_GET, "/api/v1/streams/{name}/samples", SCOPED(READ),
+     .page = web_stream_query},
+    {HTTP_POST, "/api/v1/streams/{name}/samples", SCOPED(WRITE),
+     .page = web_post, .kind = HTTP_WRITE},
+    {HTTP_GET, "/api/v1/streams/{name}/forecast", SCOPED(READ),
+     .page = web_stream_query},
+    {HTTP_GET, "/api/v1/streams/{name}/estimates", SCOPED(READ),
+     .page = web_stream_query},
+    {HTTP_GET, "/api/v1/streams/{name}/checks", SCOPED(READ),
+     .page = web_stream_query},
+    {HTTP_POST, "/api/v1/spans", SCOPED(READ), .page = web_spans},
+    {HTTP_GET, "/api/v1/query", SCOPED(ANY), .page = web_query},
+    {HTTP_POST, "/api/v1/query", SCOPED(ANY), .page = web_query},
+    {HTTP_GET, "/api/v1/peers", RIGHT_READ, .write = web_peers,
      .needs_swarm = true},
-    {HTTP_POST, "/api/v1/notifications/test", .page = web_test_notifications,
+    {HTTP_GET, "/api/v1/rounds", RIGHT_READ, .write = web_rounds,
+     .needs_swarm = true},
+    {HTTP_GET, "/api/v1/reputation", RIGHT_READ, .write = web_reputation,
+     .needs_swarm = true},
+    {HTTP_POST, "/api/v1/notifications/test", RIGHT_FULL,
+     .page = web_test_notifications, .kind = HTTP_WRITE},
+    {HTTP_GET, "/api/v1/alerts", SCOPED(READ), .page = web_alerts},
+    {HTTP_POST, "/api/v1/alerts/{id}/acknowledge", SCOPED(OPERATE),
+     .page = web_acknowledge, .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v1/alerts/{id}/unacknowledge", SCOPED(OPERATE),
+     .page = web_unacknowledge, .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v1/alerts/{id}/silence", SCOPED(OPERATE),
+     .page = web_silence, .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v1/alerts/{id}/unsilence", SCOPED(OPERATE),
+     .page = web_unsilence, .kind = HTTP_WRITE},
+    {HTTP_GET, "/api/v1/behaviour", SCOPED(READ), .page = web_behaviour},
+    {HTTP_GET, "/api/v1/genes", RIGHT_READ, .write = web_genes,
+     .needs_swarm = true},
+    {HTTP_GET, "/api/v1/model", RIGHT_READ, .page = web_get_model},
+    {HTTP_GET, "/api/v1/model/policy", RIGHT_READ,
+     .page = web_get_model_policy},
+    {HTTP_POST, "/api/v1/model", RIGHT_FULL, .page = web_post_model,
      .kind = HTTP_WRITE},
-    {HTTP_GET, "/api/v1/alerts", .page = web_alerts},
-    {HTTP_POST, "/api/v1/alerts/{id}/acknowledge", .page = web_acknowledge,
+    {HTTP_GET, "/api/v1/model/history", RIGHT_READ,
+     .page = web_get_model_history},
+    {HTTP_POST, "/api/v1/model/trainer", RIGHT_FULL,
+     .page = web_post_model_trainer, .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v1/model/start", RIGHT_FULL, .page = web_post_model_start,
      .kind = HTTP_WRITE},
-    {HTTP_POST, "/api/v1/alerts/{id}/unacknowledge", .page = web_unacknowledge,
+    {HTTP_GET, "/api/v1/events", SCOPED(READ), .page = listen_to_events},
+    {HTTP_GET, "/api/v1/storage", RIGHT_READ, .page = web_storage},
+    {HTTP_POST, "/api/v1/names", SCOPED(READ), .page = web_names},
+    {HTTP_GET, "/api/v1/pins", RIGHT_READ, .page = get_pins},
+    {HTTP_POST, "/api/v1/pins", RIGHT_FULL, .page = post_pin,
      .kind = HTTP_WRITE},
-    {HTTP_POST, "/api/v1/alerts/{id}/silence", .page = web_silence,
+    {HTTP_POST, "/api/v1/pins/remove", RIGHT_FULL, .page = post_pin,
      .kind = HTTP_WRITE},
-    {HTTP_POST, "/api/v1/alerts/{id}/unsilence", .page = web_unsilence,
+    {HTTP_GET, "/api/v1/dashboard", RIGHT_READ,
+     .write = web_write_dashboard_settings},
+    {HTTP_POST, "/api/v1/rules", RIGHT_FULL, .page = web_put_rule,
      .kind = HTTP_WRITE},
-    {HTTP_GET, "/api/v1/behaviour", .page = web_behaviour},
-    {HTTP_GET, "/api/v1/genes", .write = web_genes, .needs_swarm = true},
-    {HTTP_GET, "/api/v1/model", .page = web_get_model},
-    {HTTP_GET, "/api/v1/model/policy", .page = web_get_model_policy},
-    {HTTP_POST, "/api/v1/model", .page = web_post_model, .kind = HTTP_WRITE},
-    {HTTP_GET, "/api/v1/model/history", .page = web_get_model_history},
-    {HTTP_POST, "/api/v1/model/trainer", .page = web_post_model_trainer,
+    {HTTP_POST, "/api/v1/rules/remove", RIGHT_FULL, .page = web_remove_rule,
      .kind = HTTP_WRITE},
-    {HTTP_POST, "/api/v1/model/start", .page = web_post_model_start,
+    {HTTP_GET, "/api/v1/rules/preview", RIGHT_READ, .page = web_preview_rule},
+    {HTTP_POST, "/api/v1/devices", RIGHT_FULL, .page = web_name_device,
      .kind = HTTP_WRITE},
-    {HTTP_GET, "/api/v1/events", .page = listen_to_events},
-    {HTTP_GET, "/api/v1/storage", .page = web_storage},
-    {HTTP_POST, "/api/v1/names", .page = web_names},
-    {HTTP_GET, "/api/v1/pins", .page = get_pins},
-    {HTTP_POST, "/api/v1/pins", .page = post_pin, .kind = HTTP_WRITE},
-    {HTTP_POST, "/api/v1/pins/remove", .page = post_pin, .kind = HTTP_WRITE},
-    {HTTP_GET, "/api/v1/dashboard", .write = web_write_dashboard_settings},
-    {HTTP_POST, "/api/v1/rules", .page = web_put_rule, .kind = HTTP_WRITE},
-    {HTTP_POST, "/api/v1/rules/remove", .page = web_remove_rule,
+    {HTTP_POST, "/write", SCOPED(WRITE), .page = web_ingest_write,
      .kind = HTTP_WRITE},
-    {HTTP_GET, "/api/v1/rules/preview", .page = web_preview_rule},
-    {HTTP_POST, "/api/v1/devices", .page = web_name_device, .kind = HTTP_WRITE},
-    {HTTP_POST, "/write", .page = web_ingest_write, .kind = HTTP_WRITE},
-    {HTTP_POST, "/api/v2/write", .page = web_ingest_write, .kind = HTTP_WRITE},
-    {HTTP_POST, "/api/v3/write_lp", .page = web_ingest_write_v3,
+    {HTTP_POST, "/api/v2/write", SCOPED(WRITE), .page = web_ingest_write,
      .kind = HTTP_WRITE},
-    {HTTP_POST, "/api/v1/prom/write", .page = web_ingest_prometheus,
+    {HTTP_POST, "/api/v3/write_lp", SCOPED(WRITE), .page = web_ingest_write_v3,
      .kind = HTTP_WRITE},
-    {HTTP_GET, "/ping", .page = web_influx_ping, .kind = HTTP_HEALTH},
-    {HTTP_GET, "/ready", .page = web_influx_ready, .kind = HTTP_HEALTH},
-    {HTTP_GET, "/query", .page = web_influx_query},
-    {HTTP_POST, "/query", .page = web_influx_query},
+    {HTTP_POST, "/api/v1/prom/write", SCOPED(WRITE),
+     .page = web_ingest_prometheus, .kind = HTTP_WRITE},
+    {HTTP_GET, "/ping", SCOPED(ANY), .page = web_influx_ping,
+     .kind = HTTP_HEALTH},
+    {HTTP_GET, "/ready", SCOPED(ANY), .page = web_influx_ready,
+     .kind = HTTP_HEALTH},
+    {HTTP_GET, "/query", SCOPED(ANY), .page = web_influx_query},
+    {HTTP_POST, "/query", SCOPED(ANY), .page = web_influx_query},
 };
 
 static void write_routes(const struct web_call *call, struct json *json) {
@@ -173,7 +200,8 @@ static void is_told(void *context, const char *kind, const char *stream,
     json_bytes(&json, "stream", stream, strnlen(stream, STREAM_NAME_SIZE));
     json_bytes(&json, "text", text, strnlen(text, HOOK_TEXT_SIZE));
     json_close(&json, '}');
-    http_tell(web->server, event, json.size - 1); /* without the line break */
+    /* Without the line break. */
+    http_tell(web->server, stream, event, json.size - 1);
 }
 
 static void has_written(void *context) {
@@ -249,17 +277,7 @@ static const struct route *find_route(const struct http_request *request,
 }
 
 static bool adds_rows(const struct route *route) {
-    return route != NULL &&
-           (route->page == web_post || route->page == web_ingest_write ||
-            route->page == web_ingest_write_v3 ||
-            route->page == web_ingest_prometheus);
-}
-
-/* Writers check the server and their database first. See `only_adds`. */
-static bool serves_writers(const struct route *route) {
-    return route != NULL &&
-           (adds_rows(route) || route->kind == HTTP_HEALTH ||
-            route->page == web_influx_query || route->page == web_query);
+    return route != NULL && route->right == RIGHT_WRITE;
 }
 
 static struct http_route describe_route(void *context,
@@ -291,6 +309,30 @@ static void refuse_route(struct http_exchange *exchange, unsigned methods) {
                 "method not allowed for this path; GET /api lists the routes");
 }
 
+/* Without a route, the request is for a file of the dashboard. */
+static bool authorise(const struct web_call *call, const struct route *route) {
+    bool is_limited = scope_is_limited(call->caller->token.scope);
+
+    if (route == NULL) {
+        return web_require_right(call, RIGHT_READ);
+    }
+    if (!web_require_right(call, route->right)) {
+        return false;
+    }
+    if (is_limited && !route->is_scoped) {
+        http_refuse(call->exchange, 403, "scope",
+                    "this route concerns the whole recorder; use a token that "
+                    "is not limited to databases or streams");
+        return false;
+    }
+    if (adds_rows(route)) {
+        call->caller->contact_s = wall_clock_s();
+        call->caller->client = http_peer(call->exchange);
+    }
+    return strstr(route->path, "{name}") == NULL ||
+           web_require_stream(call, call->name);
+}
+
 static bool screen_request(void *context, const struct http_request *request,
                            struct http_exchange *exchange,
                            enum http_class *kind) {
@@ -298,6 +340,8 @@ static bool screen_request(void *context, const struct http_request *request,
     char name[STREAM_NAME_SIZE];
     unsigned methods;
     const struct route *route = find_route(request, name, &methods);
+    const struct web_call call = {context, request, name, exchange,
+                                  (struct web_caller *)request->caller};
 
     *kind = route != NULL ? route->kind : HTTP_READ;
     if (route == NULL && methods == 0 &&
@@ -305,16 +349,7 @@ static bool screen_request(void *context, const struct http_request *request,
         web_influx_refuse_path(exchange, request->path);
         return false;
     }
-    if (request->token == HTTP_WRITE_ONLY && !serves_writers(route)) {
-        http_refuse(exchange, 403, "write-only",
-                    "this token can only add rows; check the method and the "
-                    "path, or use the token in token-file");
-        return false;
-    }
-    if (*kind == HTTP_WRITE && request->token == HTTP_READ_ONLY) {
-        http_refuse_token(
-            exchange, 403, "read-only",
-            "this token is read-only; use the token in token-file");
+    if (!authorise(&call, route)) {
         return false;
     }
     if (*kind == HTTP_WRITE && settings->http_read_only) {
@@ -343,7 +378,8 @@ static void is_asked(void *context, const struct http_request *request,
                      struct http_exchange *exchange) {
     struct web *web = context;
     char name[STREAM_NAME_SIZE] = "";
-    const struct web_call call = {web, request, name, exchange};
+    const struct web_call call = {web, request, name, exchange,
+                                  (struct web_caller *)request->caller};
     unsigned methods;
     const struct route *route = find_route(request, name, &methods);
 
@@ -426,6 +462,7 @@ static bool begin(struct web *web) {
                                  .screen = screen_request,
                                  .ask = is_asked,
                                  .describe = describe_route,
+                                 .may_receive = web_covers_topic,
                                  .on_refusal = web_log_refusal,
                                  .context = web};
     struct net_endpoint endpoint;
@@ -442,7 +479,7 @@ static bool begin(struct web *web) {
         return false;
     }
     config.name = web->address.kind == NET_HOST_NAME ? web->address.host : NULL;
-    if (!web_read_tokens(web, &config) ||
+    if (!web_callers_open(web, net_endpoint_is_loopback(&endpoint), &config) ||
         !open_tls(settings, false, &web->tls)) {
         return false;
     }
@@ -470,6 +507,7 @@ static bool begin(struct web *web) {
     web_survey_open(web);
     hook_add_listener(web->config.hook, is_told, web);
     web->config.hook->has_written = has_written;
+    web->config.hook->on_notice = web_callers_refresh;
     web->config.hook->context = web;
     net_endpoint_address(&endpoint, &bound);
     bound.port = (uint16_t)listening_port(config.socket);
@@ -500,6 +538,7 @@ void web_close(struct web *web) {
     if (web != NULL && web->server != NULL) {
         hook_remove_listener(web->config.hook, web);
         web->config.hook->has_written = NULL;
+        web->config.hook->on_notice = NULL;
         web_ingest_close(web);
         web_readers_close(web);
         web_survey_close(web);
@@ -510,6 +549,7 @@ void web_close(struct web *web) {
 void web_free(struct web *web) {
     if (web != NULL) {
         http_free(web->server);
+        web_callers_free(web);
         tls_server_free(web->tls);
         line_protocol_free(&web->ingest.parser);
         web_free_submission(web);

@@ -1,88 +1,116 @@
 /*
- * web_access.c: loads the tokens, and logs refused writes without them.
+ * web_access.c: applies roles and scopes, and logs refusals without tokens.
  *
- * Module: recorder/daemon.
+ * Module: recorder/daemon. Spec: spec/access.md.
  */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "protocol_http.h"
 #include "recorder_daemon_private.h"
-#include "swarm_crypto.h"
 #include "unprotected.h"
 #include "wall_clock.h"
 
-#define TOKEN_LEAST        16
 #define TOKEN_PREFIX_SIZE  12 /* that identifies a truncated token */
 #define REFUSAL_INTERVAL_S 60
 
-/* A line of printable characters. */
-static bool read_token(const char *path, char token[TOKEN_MOST + 1]) {
-    size_t size = 0;
-    int result = secret_file_read(path, (uint8_t *)token, TOKEN_MOST, &size);
+/* ---- roles -------------------------------------------------------------- */
 
-    if (result != QRES_OK) {
-        news(
-            "%s: %s", path,
-            result == QRES_E_STATE
-                ? "other users can access this secret file; run chmod 600 on it"
-            : result == QRES_E_DATA ? "the token file is longer than 256 "
-                                      "bytes; it must contain only the token"
-                                    : strerror(errno));
-        return false;
+bool web_require_right(const struct web_call *call, enum web_right right) {
+    static const enum token_role least[] = {[RIGHT_FULL] = ROLE_FULL,
+                                            [RIGHT_OPERATE] = ROLE_OPERATE,
+                                            [RIGHT_READ] = ROLE_READ,
+                                            [RIGHT_WRITE] = ROLE_WRITE};
+    enum token_role role = call->caller->token.role;
+    char message[256];
+
+    if (right == RIGHT_ANY || role == ROLE_FULL || role == least[right] ||
+        (role == ROLE_OPERATE && right == RIGHT_READ)) {
+        return true;
     }
-    size = strcspn(token, "\r\n");
-    for (size_t i = 0; i < size; i++) {
-        if (token[i] <= ' ' || token[i] > '~') {
-            size = 0;
-        }
+    (void)snprintf(
+        message, sizeof message,
+        "%s; check the method and the path, or send a token from `sudo qres "
+        "token create NAME --role %s`",
+        call->caller->is_stranger
+            ? "without a token, other local users can only add rows"
+        : role == ROLE_WRITE ? "this token can only add rows"
+        : role == ROLE_READ
+            ? "this token is read-only"
+            : "this token can only read, acknowledge and silence",
+        token_role_names[least[right]]);
+    /* Status 401 makes a browser ask for a token. */
+    if (call->caller->is_stranger) {
+        http_refuse_token(call->exchange, 401, "token", message);
+    } else {
+        http_refuse_token(call->exchange, 403,
+                          role == ROLE_WRITE ? "write-only" : "read-only",
+                          message);
     }
-    token[size] = '\0';
-    if (size < TOKEN_LEAST) {
-        news("%s: invalid token: expected at least 16 printable ASCII "
-             "characters without spaces",
-             path);
-    }
-    return size >= TOKEN_LEAST;
+    return false;
 }
 
-bool web_read_tokens(struct web *web, struct http_config *config) {
-    static const char *const keys[HTTP_TOKEN_COUNT] = {
-        "token-file", "read-token-file", "write-token-file"};
-    const struct settings *settings = web->config.settings;
-    const char *const paths[HTTP_TOKEN_COUNT] = {settings->token_file,
-                                                 settings->read_token_file,
-                                                 settings->write_token_file};
+bool web_can_write(const struct web_call *call, char reason[STATUS_REASON]) {
+    const struct token *token = &call->caller->token;
+    bool can_write = status_writes(call->web->config.status, reason);
 
-    for (size_t i = 0; i < HTTP_TOKEN_COUNT; i++) {
-        if (paths[i] == NULL) {
-            continue;
-        }
-        if (!read_token(paths[i], web->tokens[i])) {
-            return false;
-        }
-        for (size_t k = 0; k < i; k++) {
-            if (strcmp(web->tokens[k], web->tokens[i]) == 0) {
-                news("%s: the token of %s is the same as that of %s; use a "
-                     "different one",
-                     paths[i], keys[i], keys[k]);
-                return false;
-            }
-        }
-        config->tokens[i] = web->tokens[i];
+    if (token->role == ROLE_WRITE || scope_is_limited(token->scope)) {
+        (void)snprintf(reason, STATUS_REASON,
+                       "rows cannot be stored; `qres node status` and the log "
+                       "give the reason");
+    }
+    return can_write;
+}
+
+/* ---- scopes ------------------------------------------------------------- */
+
+bool web_covers(const struct web_call *call, const char *stream) {
+    return scope_has_stream(call->caller->token.scope,
+                            call->web->config.status->state, stream);
+}
+
+bool web_require_stream(const struct web_call *call, const char *typed) {
+    char stream[STREAM_NAME_SIZE];
+
+    if (scope_is_limited(call->caller->token.scope) &&
+        !(database_resolve_stream(call->web->config.status->state, typed,
+                                  stream) &&
+          web_covers(call, stream))) {
+        http_refuse(call->exchange, 403, "scope", SCOPE_REFUSAL);
+        return false;
     }
     return true;
 }
 
+/* The recorder's own alerts name any stream, under the topic "recorder". */
+bool web_covers_topic(void *web, const struct http_caller *caller,
+                      const char *topic) {
+    const char *scope = ((const struct web_caller *)caller)->token.scope;
+
+    return !scope_is_limited(scope) ||
+           (strcmp(topic, "recorder") != 0 &&
+            scope_has_stream(scope, ((struct web *)web)->config.status->state,
+                             topic));
+}
+
+bool web_covers_alert(const struct web_call *call, const struct alert *alert) {
+    return web_covers_topic(call->web, &call->caller->http, alert->key.stream);
+}
+
+/* ---- the log ------------------------------------------------------------ */
+
 /* The size of the token at the start of a text, or 0. */
 static size_t measure_token(const struct web *web, const char *text) {
-    size_t longest = 0;
+    size_t longest = strlen(TOKEN_PREFIX);
 
-    for (size_t i = 0; i < HTTP_TOKEN_COUNT; i++) {
+    if (strncmp(text, TOKEN_PREFIX, longest) == 0) {
+        longest += strspn(text + longest, "0123456789abcdef");
+    }
+    for (size_t i = 0; i < TOKEN_FILE_COUNT; i++) {
+        const char *secret = web->callers.secrets[i];
         size_t size = 0;
 
-        while (text[size] != '\0' && text[size] == web->tokens[i][size]) {
+        while (text[size] != '\0' && text[size] == secret[size]) {
             size++;
         }
         longest = size > longest ? size : longest;
@@ -132,7 +160,8 @@ void web_log_refusal(void *context, const struct http_exchange *exchange,
     struct web *web = context;
     bool is_write = refusal->route.adds_rows;
     bool lacks_right = strcmp(refusal->code, "read-only") == 0 ||
-                       strcmp(refusal->code, "write-only") == 0;
+                       strcmp(refusal->code, "write-only") == 0 ||
+                       strcmp(refusal->code, "scope") == 0;
     /* Such a client cannot read the response. */
     bool is_http2 = strcmp(refusal->code, "http2") == 0;
     struct net_address client;

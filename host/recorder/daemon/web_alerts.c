@@ -21,6 +21,7 @@
 static const char *const phases[] = {"ok", "pending", "firing"};
 
 struct alert_query {
+    const struct web_call *call;
     struct alert_list *list;
     const struct alert_marks *marks;
     struct rule_set *rules; /* or NULL */
@@ -188,7 +189,8 @@ static void write_alert(void *context, struct alert *alert) {
         (query->stream[0] != '\0' && strcmp(query->stream, stream) != 0) ||
         alert->start_s * 1000 > query->to_ms ||
         (alert->end_s != ALERT_ACTIVE &&
-         alert->end_s * 1000 < query->from_ms)) {
+         alert->end_s * 1000 < query->from_ms) ||
+        !web_covers_alert(query->call, alert)) {
         return;
     }
     json_open(json, NULL, '{');
@@ -219,7 +221,7 @@ static void write_silences(struct alert_query *query) {
     for (size_t i = 0; i < query->marks->count; i++) {
         const struct alert_mark *mark = &query->marks->items[i];
 
-        if (mark->is_silence) {
+        if (mark->is_silence && web_covers_alert(query->call, mark->alert)) {
             json_open(json, NULL, '{');
             write_id(json, "id", mark->id);
             write_key(query, mark->alert, false);
@@ -368,7 +370,8 @@ static void write_rules(struct alert_query *query, const struct rule_set *set) {
 
 void web_alerts(const struct web_call *call) {
     struct alert_store *store = &call->web->config.hook->alerts;
-    struct alert_query query = {.state = call->web->config.status->state,
+    struct alert_query query = {.call = call,
+                                .state = call->web->config.status->state,
                                 .list = &store->list,
                                 .marks = &store->marks,
                                 .rules = call->web->config.hook->rules,
@@ -399,7 +402,10 @@ void web_alerts(const struct web_call *call) {
             }
             json_close(json, ']');
         }
-        write_rules(&query, query.rules);
+        /* A rule may name any stream. */
+        write_rules(&query, scope_is_limited(call->caller->token.scope)
+                                ? NULL
+                                : query.rules);
         write_silences(&query);
         if (!query.is_active_only) {
             json_integer(json, "complete_from_ms",

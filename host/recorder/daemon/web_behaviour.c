@@ -106,7 +106,7 @@ void web_behaviour(const struct web_call *call) {
         for (size_t i = 0; i < all->tables.count; i++) {
             const struct behaviour_table *table = all->tables.items[i];
 
-            if (table->entries.count != 0 &&
+            if (table->entries.count != 0 && web_covers(call, table->stream) &&
                 (stream[0] == '\0' || strcmp(stream, table->stream) == 0)) {
                 write_behaviours(table, call->web->config.status->set, &json);
             }

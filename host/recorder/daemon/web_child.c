@@ -36,7 +36,7 @@ struct reader {
     struct query_process *process;
     bool is_influxql;
     bool is_begun;
-    enum http_token token;
+    const struct http_caller *caller;
     unsigned timeout_s;
     uint64_t queued_ms;                        /* time of the loop */
     struct reader *next;                       /* in its list */
@@ -47,6 +47,10 @@ struct reader {
 
 static void start_waiting(struct web *web);
 static void on_check(uv_timer_t *timer);
+
+static bool has_full_role(const struct http_caller *caller) {
+    return ((const struct web_caller *)caller)->token.role == ROLE_FULL;
+}
 
 static void unlink_reader(struct reader **link, const struct reader *reader) {
     while (*link != reader) {
@@ -63,6 +67,7 @@ static void refuse(struct http_exchange *exchange, char *output, size_t size) {
                     "the query process exited unexpectedly; retry, and report "
                     "this bug if it happens again");
     } else {
+        unsigned status = (unsigned)strtoul(output + 1, NULL, 10);
         char *code = output + strlen("n400 ");
         char *message;
 
@@ -71,8 +76,8 @@ static void refuse(struct http_exchange *exchange, char *output, size_t size) {
         if (*message != '\0') {
             *message++ = '\0';
         }
-        http_refuse(exchange, (unsigned)strtoul(output + 1, NULL, 10), code,
-                    message);
+        (status == 401 ? http_refuse_token : http_refuse)(exchange, status,
+                                                          code, message);
     }
 }
 
@@ -183,7 +188,7 @@ static void launch(struct reader *reader, struct query_process *process) {
     } else if (own_program_start(&process->child, config) == 0) {
         process->web = reader->web;
         process->reuse_count = REUSE_MAX;
-        process->token = reader->token;
+        process->caller = reader->caller;
     } else {
         free(reader);
         http_wait(exchange, &(struct http_worker){0});
@@ -219,7 +224,7 @@ static struct query_process *assign_process(const struct reader *reader) {
         if (each->child == NULL) {
             place = each;
         } else if (each->reader == NULL && each->reuse_count != 0 &&
-                   reader->is_influxql && each->token == reader->token &&
+                   reader->is_influxql && each->caller == reader->caller &&
                    write(child_descriptor(each->child), reader->words,
                          reader->words_size) == (ssize_t)reader->words_size) {
             return each;
@@ -287,7 +292,7 @@ static struct reader *choose_victim(const struct web *web) {
         if (delay.total_ms < slow_ms) {
             return NULL;
         }
-        rank = 2U * (each->token != HTTP_FULL_ACCESS) +
+        rank = 2U * !has_full_role(each->caller) +
                (delay.current_ms >= STALLED_MS);
         if (victim == NULL || rank > victim_rank) {
             victim = each;
@@ -371,9 +376,9 @@ void web_run_child(struct web *web, const struct http_request *request,
     struct reader *reader;
     unsigned count = 0;
 
-    /* The full token goes ahead of the others. */
-    for (; *link != NULL && (request->token != HTTP_FULL_ACCESS ||
-                             (*link)->token == HTTP_FULL_ACCESS);
+    /* The full role goes ahead of the others. */
+    for (; *link != NULL &&
+           (!has_full_role(request->caller) || has_full_role((*link)->caller));
          link = &(*link)->next) {
         count++;
     }
@@ -390,7 +395,7 @@ void web_run_child(struct web *web, const struct http_request *request,
     reader->exchange = exchange;
     reader->is_influxql = strcmp(reader->words, INFLUXQL_OPTION) == 0;
     reader->type = child->type;
-    reader->token = request->token;
+    reader->caller = request->caller;
     reader->timeout_s = child->timeout_s;
     reader->queued_ms = uv_now(web->config.loop);
     reader->next = *link;

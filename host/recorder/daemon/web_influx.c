@@ -59,7 +59,7 @@ void web_influx_ready(const struct web_call *call) {
     if (!web_influx_begin(call->web, call->exchange)) {
         return;
     }
-    if (status_writes(call->web->config.status, reason)) {
+    if (web_can_write(call, reason)) {
         http_answer(call->exchange, 200, HTTP_JSON, ready, sizeof ready - 1);
     } else {
         http_refuse(call->exchange, 503, "unwritten", reason);

@@ -43,6 +43,7 @@ struct web_write {
     struct web_write *next;
     struct web *web;
     struct http_exchange *exchange;
+    struct web_caller *caller;
     uv_timer_t timer; /* starts the next slice, or ends the wait for the disk */
     ARRAY(struct mark) marks; /* those not reached yet */
     bool is_post; /* to a named stream; its one slice has `line_count` rows */
@@ -66,6 +67,28 @@ struct web_write {
     unsigned listed_count;
 };
 
+/* ---- quotas ------------------------------------------------------------- */
+
+/* Until end_charging(), new series count against the caller's quota. */
+static void begin_charging(struct web *web, struct web_caller *caller) {
+    web->config.status->set->budget.writer = &caller->series;
+}
+
+static void end_charging(struct web *web, struct web_caller *caller) {
+    web->config.status->set->budget.writer = NULL;
+    if (caller->series.has_refused) {
+        char name[sizeof "quota " + TOKEN_NAME_SIZE];
+
+        caller->series.has_refused = false;
+        (void)snprintf(name, sizeof name, "quota %s", caller->token.name);
+        unprotected_limit(web->config.hook, name, caller->token.name,
+                          "this token has reached its quota of series, so its "
+                          "further series are refused or not checked; remove "
+                          "tags whose values keep changing, or use a token "
+                          "with a higher --max-series");
+    }
+}
+
 /* ---- web forward --------------------------------------------------------- */
 
 /*
@@ -86,21 +109,37 @@ static void answer(void *context, const char *site, struct qres_cell reply) {
     }
 }
 
-/* Announces the receiver; true if this write is a request for it. */
-static bool web_forward_take(struct web *web,
-                             const struct http_request *request,
-                             struct http_exchange *exchange) {
+static bool is_restricted(const struct token *token) {
+    return scope_is_limited(token->scope) || token->max_series != 0;
+}
+
+/*
+ * Announces the receiver; true if this write is a request for it. A batch has no
+ * database and is stored whole, so restricted tokens must send line protocol.
+ */
+static bool web_forward_take(const struct web_call *call) {
     static const char problem[] =
         "the forwarded message is damaged, or from a newer release";
-    struct forward_receiver *receiver = web->config.status->receiving->receiver;
+    const struct http_request *request = call->request;
+    struct http_exchange *exchange = call->exchange;
+    struct forward_receiver *receiver =
+        call->web->config.status->receiving->receiver;
     const struct reply_route route = {.send = answer, .context = exchange};
     const struct qres_cell body = {request->body, request->body_size};
     struct forward_request message;
     struct pending_reply *pending;
 
-    http_add_header(exchange, FORWARD_HTTP_HEADER, "1");
+    if (!is_restricted(&call->caller->token)) {
+        http_add_header(exchange, FORWARD_HTTP_HEADER, "1");
+    }
     if (strcmp(request->type, FORWARD_HTTP_TYPE) != 0) {
         return false;
+    }
+    if (is_restricted(&call->caller->token)) {
+        http_refuse(exchange, 403, "scope",
+                    "a token with limits can forward only line protocol; "
+                    "remove forward-kind, or use a token without limits");
+        return true;
     }
     if (!forward_request_read(&message, body) ||
         !forward_request_is_authentic(body, &route.key)) {
@@ -108,7 +147,9 @@ static bool web_forward_take(struct web *web,
         http_refuse(exchange, 400, "invalid", problem);
         return true;
     }
+    begin_charging(call->web, call->caller);
     pending = forward_receiver_take(receiver, &message, &route);
+    end_charging(call->web, call->caller);
     if (pending != NULL) {
         http_wait(exchange,
                   &(struct http_worker){.stop = forward_receiver_cancel,
@@ -410,11 +451,13 @@ static void advance(struct web_write *write) {
 static void on_slice(uv_timer_t *timer) {
     struct web_write *write = timer->data;
     struct source_set *set = write->web->config.status->set;
+    const char *scope = write->caller->token.scope;
     struct measurement_input input = {
         .set = set,
         .now_s = wall_clock_s(),
         .protocol = write->is_prometheus ? "prometheus" : "influx",
         .writer = write->writer,
+        .scope = scope_limits(scope, SCOPE_STREAM) ? scope : NULL,
         .is_import = write->is_import};
     struct fault fault = {0};
 
@@ -424,9 +467,11 @@ static void on_slice(uv_timer_t *timer) {
         !set->is_closed) {
         return;
     }
+    begin_charging(write->web, write->caller);
     if (put_lines(write, &input, &fault) == QRES_OK && write->rest.size == 0) {
         http_return_body(write->exchange, &write->body);
     }
+    end_charging(write->web, write->caller);
     for (size_t i = 0; i < input.targets.count; i++) {
         struct stream *stream = &set->sources[input.targets.items[i]].stream;
         const struct mark mark = {stream, stream_mark_input(stream)};
@@ -478,6 +523,10 @@ static bool select_database(struct web_write *write,
         database = name;
         policy = bucket + size + (bucket[size] == '/');
     }
+    if (!scope_has_database(write->caller->token.scope, database)) {
+        refuse(write, 403, "scope", SCOPE_REFUSAL);
+        return false;
+    }
     if (database_routes_select(write->web->config.status->set->routes, database,
                                policy, &write->writer, &fault) == QRES_OK) {
         return true;
@@ -503,6 +552,7 @@ static struct web_write *begin_write(const struct web_call *call) {
     }
     write->web = call->web;
     write->exchange = call->exchange;
+    write->caller = call->caller;
     write->next = call->web->ingest.writes;
     call->web->ingest.writes = write;
     (void)uv_timer_init(call->web->config.loop, &write->timer);
@@ -515,8 +565,16 @@ static struct web_write *begin_write(const struct web_call *call) {
 static void begin_slices(const struct web_call *call, int64_t precision_ns,
                          bool is_prometheus) {
     const struct source_set *set = call->web->config.status->set;
+    bool is_import =
+        strcmp(web_influx_parameter(call->request, "history"), "yes") == 0;
     struct web_write *write;
 
+    /* Imported series do not become active, so no quota would count them. */
+    if (is_import && call->caller->token.max_series != 0) {
+        http_refuse(call->exchange, 403, "scope",
+                    "history=yes requires a token without --max-series");
+        return;
+    }
     if (set->is_closed || source_set_is_full(set)) {
         http_refuse(
             call->exchange, 503, "busy",
@@ -536,8 +594,7 @@ static void begin_slices(const struct web_call *call, int64_t precision_ns,
         write->is_prometheus = is_prometheus;
         write->lists_lines =
             strcmp(call->request->path, "/api/v3/write_lp") == 0;
-        write->is_import =
-            strcmp(web_influx_parameter(call->request, "history"), "yes") == 0;
+        write->is_import = is_import;
         on_slice(&write->timer);
     }
 }
@@ -563,7 +620,7 @@ static void write_in_unit(const struct web_call *call, const char *unit,
 
 void web_ingest_write(const struct web_call *call) {
     if (web_influx_begin(call->web, call->exchange) &&
-        !web_forward_take(call->web, call->request, call->exchange)) {
+        !web_forward_take(call)) {
         write_in_unit(call, web_influx_parameter(call->request, "precision"),
                       "ns, us, ms, s, m or h");
     }
@@ -584,7 +641,7 @@ void web_ingest_write_v3(const struct web_call *call) {
     const char *partial = web_influx_parameter(call->request, "accept_partial");
 
     if (!web_influx_begin(call->web, call->exchange) ||
-        web_forward_take(call->web, call->request, call->exchange)) {
+        web_forward_take(call)) {
         return;
     }
     if (partial[0] != '\0' && strcmp(partial, "true") != 0) {
@@ -686,6 +743,18 @@ static bool find_format(const char *type, enum post_format *format) {
     return size > 5 && is_media_type(type + size - 5, 5, "+json");
 }
 
+static int post_rows(struct web_write *write, struct source *source,
+                     enum post_format format, struct qres_cell body,
+                     struct fault *fault) {
+    int result;
+
+    begin_charging(write->web, write->caller);
+    result =
+        source->type->post(source, format, body, &write->line_count, fault);
+    end_charging(write->web, write->caller);
+    return result;
+}
+
 void web_post(const struct web_call *call) {
     struct source *source = find_source(call->web, call->name, call->exchange);
     const struct qres_cell body = {call->request->body,
@@ -702,8 +771,7 @@ void web_post(const struct web_call *call) {
                "unsupported Content-Type: expected application/json, "
                "application/x-ndjson, text/csv, or text/plain for line "
                "protocol");
-    } else if (source->type->post(source, format, body, &write->line_count,
-                                  &fault) == QRES_OK) {
+    } else if (post_rows(write, source, format, body, &fault) == QRES_OK) {
         write->is_post = true;
         write->body_size = body.size;
         if (skip_sync(write, &source->stream)) {

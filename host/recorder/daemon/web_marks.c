@@ -35,9 +35,10 @@ static const struct alert *find_alert(const struct web_call *call,
         alert_list_visit_past(&store->list, match_id, &search);
         alert_list_visit_active(&store->list, match_id, &search);
     }
-    if (search.found == NULL) {
+    if (search.found == NULL || !web_covers_alert(call, search.found)) {
         http_refuse(call->exchange, 404, "alert",
                     "no such alert; use an id from GET /api/v1/alerts");
+        return NULL;
     }
     return search.found;
 }

@@ -472,38 +472,45 @@ static void write_predictive(const struct source_set *set, FILE *out) {
 
 /* ---- the response ------------------------------------------------------- */
 
+/* Those that concern the whole recorder, which a limited token does not get. */
+static void write_recorder(struct web *web, bool asks, FILE *out) {
+    struct status *status = web->config.status;
+
+    write_process(web, out);
+    if (web->survey.metrics != NULL) {
+        (void)fputs(web->survey.metrics, out);
+    }
+    write_damage_metrics(status, out);
+    if (status->mqtt != NULL) {
+        write_mqtt(status->mqtt, out);
+    }
+    web_write_limit_metrics(status->set, out);
+    web_write_writer_metrics(web, out);
+    web_write_incident_metrics(web, out);
+    web_write_rule_metrics(web, out);
+    web_write_mark_metrics(web, out);
+    protection_write_metrics(web->config.hook, out);
+    notifier_status_write_metrics(status->notifier, out);
+    uplink_status_write_metrics(status->set, out);
+    write_predictive(status->set, out);
+    continuous_timer_write_metrics(status->continuous, out);
+    forward_status_write_metrics(status, out);
+    if (status->membership != NULL) {
+        write_membership(status->membership, asks, out);
+    }
+}
+
 void web_metrics(const struct web_call *call) {
+    const char *fleet = web_influx_parameter(call->request, "fleet");
     char *text = NULL;
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
-    bool asks = false;
 
-    for (unsigned i = 0; i < call->request->word_count; i++) {
-        asks |= strcmp(call->request->words[i], "fleet=yes") == 0;
+    if (out != NULL && !scope_is_limited(call->caller->token.scope)) {
+        write_recorder(call->web, strcmp(fleet, "yes") == 0, out);
     }
     if (out != NULL) {
-        write_process(call->web, out);
-        if (call->web->survey.metrics != NULL) {
-            (void)fputs(call->web->survey.metrics, out);
-        }
-        write_damage_metrics(call->web->config.status, out);
-        if (call->web->config.status->mqtt != NULL) {
-            write_mqtt(call->web->config.status->mqtt, out);
-        }
-        web_write_stream_metrics(call->web->config.status->set, out);
-        web_write_incident_metrics(call->web, out);
-        web_write_rule_metrics(call->web, out);
-        web_write_mark_metrics(call->web, out);
-        protection_write_metrics(call->web->config.hook, out);
-        notifier_status_write_metrics(call->web->config.status->notifier, out);
-        uplink_status_write_metrics(call->web->config.status->set, out);
-        write_predictive(call->web->config.status->set, out);
-        continuous_timer_write_metrics(call->web->config.status->continuous,
-                                       out);
-        forward_status_write_metrics(call->web->config.status, out);
-        if (call->web->config.status->membership != NULL) {
-            write_membership(call->web->config.status->membership, asks, out);
-        }
+        web_write_stream_metrics(call, out);
     }
     web_answer(call->exchange, METRICS_TYPE, out, &text, &size);
 }

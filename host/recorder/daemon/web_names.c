@@ -14,19 +14,23 @@
 
 #define NAME_LINES_MAX 1000
 
-static void write_display_name(const struct display_names *names, char *line,
+/* Outside the caller's scope, all names are empty. */
+static void write_display_name(const struct web_call *call, char *line,
                                struct json *json) {
+    const struct display_names *names = &call->web->config.hook->names;
     char *tab = strchr(line, '\t');
     char stream[STREAM_NAME_SIZE];
-    struct display_name name;
+    struct display_name name = {0};
+    const char *stored;
 
     if (tab != NULL) {
         *tab = '\0';
     }
-    display_name_find(
-        names,
-        database_resolve_stream(names->state, line, stream) ? stream : line,
-        tab != NULL ? tab + 1 : "", &name);
+    stored =
+        database_resolve_stream(names->state, line, stream) ? stream : line;
+    if (web_covers(call, stored)) {
+        display_name_find(names, stored, tab != NULL ? tab + 1 : "", &name);
+    }
     json_open(json, NULL, '{');
     json_text(json, "name", name.name);
     json_text(json, "device", name.device);
@@ -75,7 +79,7 @@ void web_names(const struct web_call *call) {
         for (char *line = strtok_r(lines, "\n", &rest); line != NULL;
              line = strtok_r(NULL, "\n", &rest)) {
             line[strcspn(line, "\r")] = '\0';
-            write_display_name(&call->web->config.hook->names, line, &json);
+            write_display_name(call, line, &json);
         }
         json_close(&json, ']');
         json_close(&json, '}');

@@ -33,21 +33,24 @@ static void write_health_damage(struct status *status, struct json *json) {
 }
 
 void web_health(const struct web_call *call) {
+    struct status *status = call->web->config.status;
     char text[1024];
     struct json json = {.memory = text, .memory_size = sizeof text};
     char reason[STATUS_REASON];
 
-    if (status_writes(call->web->config.status, reason)) {
+    if (web_can_write(call, reason)) {
         json_open_compact(&json, NULL, '{');
         json_text(&json, "status", "ok");
         if (call->web->config.settings
                 ->influx) { /* its clients require a name */
             json_text(&json, "name", "qres");
         }
-        write_health_damage(call->web->config.status, &json);
         /* Still 200: a restart would lose rows and repair no target. */
-        notifier_status_write_health(call->web->config.status->notifier, &json);
-        protection_write_health(call->web->config.hook, &json);
+        if (!scope_is_limited(call->caller->token.scope)) {
+            write_health_damage(status, &json);
+            notifier_status_write_health(status->notifier, &json);
+            protection_write_health(call->web->config.hook, &json);
+        }
         json_close(&json, '}');
         http_answer(call->exchange, 200, HTTP_JSON, text, json.size);
     } else {
@@ -70,23 +73,28 @@ static uint64_t find_stamp(const struct http_request *request) {
     return stamp;
 }
 
-void web_status(const struct web_call *call) {
-    char *text;
+void web_write_status(const struct web_call *call, struct json *json) {
+    struct status *status = call->web->config.status;
 
+    if (scope_is_limited(call->caller->token.scope)) {
+        json_integer(json, "pid", getpid());
+        web_write_streams(call, json);
+        return;
+    }
     if (strcmp(web_influx_parameter(call->request, "watch"), "yes") == 0) {
-        membership_watch_fleet(call->web->config.status->membership);
+        membership_watch_fleet(status->membership);
     }
-    text = status_text(call->web->config.status, find_stamp(call->request));
-    if (text == NULL) {
-        http_refuse(call->exchange, 503, "memory", "out of memory");
-    } else {
-        http_answer(call->exchange, 200, HTTP_JSON, text, strlen(text));
-    }
-    free(text);
+    status_write(status, find_stamp(call->request), json);
+    web_write_writers(call->web, json);
 }
 
 void web_write_streams(const struct web_call *call, struct json *json) {
-    status_write_streams(call->web->config.status, json);
+    status_write_streams(call->web->config.status, call->caller->token.scope,
+                         json);
+}
+
+void web_write_token(const struct web_call *call, struct json *json) {
+    token_write_json(&call->caller->token, json);
 }
 
 static void write_member_list(const struct web_call *call, const char *key,
@@ -200,9 +208,9 @@ static void put_gauge(void *context, const void *name, size_t size,
     json_close(output->json, '}');
 }
 
-static void write_models(struct web *web, gauge_writer *write,
+static void write_models(const struct web_call *call, gauge_writer *write,
                          struct json *json) {
-    const struct source_set *set = web->config.status->set;
+    const struct source_set *set = call->web->config.status->set;
     struct series_listing listing = series_listing_begin(set);
     struct gauge_output output = {write, json};
 
@@ -210,7 +218,8 @@ static void write_models(struct web *web, gauge_writer *write,
     for (size_t i = 0; i < set->count; i++) {
         char name[STREAM_NAME_SIZE];
 
-        if (set->sources[i].is_dropped) {
+        if (set->sources[i].is_dropped ||
+            !web_covers(call, set->sources[i].stream.config.name)) {
             continue;
         }
         stream_name_list(set->sources[i].stream.config.state,
@@ -256,7 +265,7 @@ static void write_regime(const struct gauge *gauge, struct json *json) {
 }
 
 void web_write_analytics(const struct web_call *call, struct json *json) {
-    write_models(call->web, write_regime, json);
+    write_models(call, write_regime, json);
 }
 
 /* As integers: pages in a browser compute with the same bits. */
@@ -281,7 +290,7 @@ static void write_model(const struct gauge *gauge, struct json *json) {
 }
 
 void web_write_wisdom(const struct web_call *call, struct json *json) {
-    write_models(call->web, write_model, json);
+    write_models(call, write_model, json);
 }
 
 /* ---- settings ----------------------------------------------------------- */

@@ -31,12 +31,15 @@ void web_refuse_long_query(struct http_exchange *exchange) {
  * Clients send statements that change data by GET too. A browser may not: the
  * request could come from a link or an image on any site.
  */
-static const char *choose_access(const struct settings *settings,
-                                 const struct http_request *request) {
+static const char *choose_access(const struct web_call *call) {
+    const struct settings *settings = call->web->config.settings;
+    const struct http_request *request = call->request;
+    enum token_role role = call->caller->token.role;
+
     if (strcmp(web_influx_parameter(request, "names"), "streams") == 0) {
         return "streams";
     }
-    if (request->token == HTTP_READ_ONLY) {
+    if (role == ROLE_READ || role == ROLE_OPERATE) {
         return "read";
     }
     if (request->method == HTTP_POST) {
@@ -48,6 +51,13 @@ static const char *choose_access(const struct settings *settings,
                : "write";
 }
 
+static const char *choose_statements(const struct web_caller *caller) {
+    if (caller->is_stranger) {
+        return "create";
+    }
+    return caller->token.role == ROLE_WRITE ? "add" : "all";
+}
+
 /*
  * Only statements with full access are logged. Other clients could time this
  * search to guess a token.
@@ -55,7 +65,7 @@ static const char *choose_access(const struct settings *settings,
 static bool quotes_token(const struct web_call *call) {
     const struct http_request *request = call->request;
 
-    return request->token == HTTP_FULL_ACCESS &&
+    return call->caller->token.role == ROLE_FULL &&
            (web_has_token(call->web, web_influx_parameter(request, "q")) ||
             web_has_token(call->web, web_influx_parameter(request, "db")) ||
             web_has_token(call->web, web_influx_parameter(request, "params")));
@@ -78,7 +88,7 @@ static void start_query(const struct web_call *call) {
     bool is_packed =
         request->takes_message_pack &&
         strcmp(web_influx_parameter(request, "chunked"), "true") == 0;
-    char origin[128];
+    char origin[160];
     char seconds[16];
     char points[16];
     const char *const words[] = {
@@ -89,17 +99,19 @@ static void start_query(const struct web_call *call) {
         epoch,
         seconds,
         points,
-        choose_access(settings, request),
+        choose_access(call),
         policy,
         parameters,
         request->takes_message_pack ? "typed" : "plain",
-        request->token == HTTP_WRITE_ONLY ? "add" : "all",
+        choose_statements(call->caller),
         origin,
         quotes_token(call) ? "secret" : "public",
+        call->caller->token.scope,
+        call->caller->token.name,
         NULL};
 
-    (void)snprintf(origin, sizeof origin, "%.64s (HTTP)",
-                   http_peer(exchange).host);
+    (void)snprintf(origin, sizeof origin, "%s at %.64s (HTTP)",
+                   call->caller->token.name, http_peer(exchange).host);
     (void)snprintf(seconds, sizeof seconds, "%u", settings->max_query_seconds);
     (void)snprintf(points, sizeof points, "%u", settings->max_query_points);
     if (text[0] == '\0') {
@@ -207,7 +219,8 @@ void web_spans(const struct web_call *call) {
     } else {
         const char *state = call->web->config.status->state;
         const char *words[] = {
-            STREAM_QUERY_OPTION, state, "spans", timeout, body, NULL};
+            STREAM_QUERY_OPTION,       state, "spans", timeout,
+            call->caller->token.scope, body,  NULL};
 
         web_run_child(call->web, request,
                       &(struct web_child){words, HTTP_JSON, timeout_s},

@@ -4,6 +4,7 @@
  * Module: recorder/daemon. A value that was not measured yet is left out.
  */
 #include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "protocol_http.h"
@@ -93,7 +94,8 @@ static struct metric_label label_stream(const struct stream *stream,
     return (struct metric_label){"stream", name, strlen(name)};
 }
 
-static void write_streams(const struct source_set *set, FILE *out) {
+static void write_streams(const struct source_set *set, const bool *is_shown,
+                          FILE *out) {
     for (unsigned i = 0; i < sizeof stream_metrics / sizeof stream_metrics[0];
          i++) {
         const struct described_metric *metric = &stream_metrics[i];
@@ -105,7 +107,7 @@ static void write_streams(const struct source_set *set, FILE *out) {
             struct metric_label label = label_stream(stream, name);
             double value = read_stream_metric(stream, i);
 
-            if (!isnan(value) && !set->sources[k].is_dropped) {
+            if (!isnan(value) && is_shown[k]) {
                 metric_put(out, metric->name, &label, 1, value);
             }
         }
@@ -146,6 +148,7 @@ static void put_column_metric(void *context, const void *column, size_t size,
 
 /* Returns the number of series that were left out. */
 static size_t write_column_metric(const struct source_set *set,
+                                  const bool *is_shown,
                                   const struct described_metric *metric,
                                   FILE *out) {
     struct series_listing listing = series_listing_begin(set);
@@ -156,23 +159,37 @@ static size_t write_column_metric(const struct source_set *set,
         char name[STREAM_NAME_SIZE];
         struct metric_output output = {metric, out, label_stream(stream, name)};
 
-        series_listing_visit(&listing, stream, put_column_metric, &output);
+        if (is_shown[i]) {
+            series_listing_visit(&listing, stream, put_column_metric, &output);
+        }
     }
     return listing.omitted;
 }
 
-void web_write_stream_metrics(const struct source_set *set, FILE *out) {
-    const struct settings *settings = set->settings;
+void web_write_stream_metrics(const struct web_call *call, FILE *out) {
+    const struct source_set *set = call->web->config.status->set;
+    bool *is_shown = calloc(set->count + 1, sizeof *is_shown);
     size_t omitted = 0;
 
-    write_streams(set, out);
+    if (is_shown == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < set->count; i++) {
+        is_shown[i] = !set->sources[i].is_dropped &&
+                      web_covers(call, set->sources[i].stream.config.name);
+    }
+    write_streams(set, is_shown, out);
     for (size_t i = 0; i < sizeof column_metrics / sizeof *column_metrics;
          i++) {
-        omitted = write_column_metric(set, &column_metrics[i], out);
+        omitted = write_column_metric(set, is_shown, &column_metrics[i], out);
     }
+    free(is_shown);
     metric_write_one(out, "qres_regime_omitted_series", "gauge",
                      "Series left out of qres_regime by the limits on labels.",
                      (double)omitted);
+}
+
+void web_write_limit_metrics(const struct source_set *set, FILE *out) {
     metric_write_one(out, "qres_series", "gauge",
                      "Series of all streams that count towards max-series.",
                      set->budget.count);
@@ -182,5 +199,5 @@ void web_write_stream_metrics(const struct source_set *set, FILE *out) {
                      "Streams that line protocol has created in this run.",
                      (double)source_set_measurement_count(set));
     metric_write_one(out, "qres_measurement_streams_limit", "gauge",
-                     "The setting max-streams.", settings->max_streams);
+                     "The setting max-streams.", set->settings->max_streams);
 }

@@ -6,6 +6,7 @@
 #include "recorder_source_private.h"
 
 #include "rule_set.h"
+#include "scope.h"
 
 #define LIST_PATH(config)                                                      \
     STATE_PATH("%s/archive/%s/measurements", (config)->state, (config)->name)
@@ -158,6 +159,10 @@ int measurement_input_put(struct measurement_input *input,
     struct stream *own = input->origin != NULL ? &input->origin->stream : NULL;
     struct stream *into;
 
+    if (input->scope != NULL &&
+        !scope_has_measurement(input->scope, measurement)) {
+        return fault_set(fault, QRES_E_DATA, SCOPE_REFUSAL);
+    }
     /* Dropping a measurement starts a new generation. */
     into = memo->stream;
     if (memo->writer != input->writer ||

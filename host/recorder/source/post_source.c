@@ -21,6 +21,7 @@ struct request {
     struct row_batch batch;
     struct series_index added;   /* the series that the stream lacks */
     struct series_budget budget; /* with those */
+    struct series_budget quota;  /* the same, of the writer */
     struct fault *fault;
 };
 
@@ -349,8 +350,12 @@ static int post_body(struct source *source, enum post_format format,
                               .parser = {.options = source->options},
                               .budget = *source->stream.config.budget,
                               .fault = fault};
+    struct series_budget *writer = request.budget.writer;
     int result;
 
+    QRES_ASSERT(writer != NULL);
+    request.quota = *writer;
+    request.budget.writer = &request.quota;
     request.parser.options.dialect = &request.dialect;
     if (source->is_over || stream_is_full(&source->stream)) {
         return fault_set(fault, QRES_E_SPACE,
@@ -370,6 +375,7 @@ static int post_body(struct source *source, enum post_format format,
         return put_table(source, body, fault);
     }
     result = put_series(&request, format);
+    writer->has_refused |= request.quota.has_refused;
     *row_count = request.batch.block.row_count;
     if (result != QRES_OK) {
         stream_reject(&source->stream, fault->reason);

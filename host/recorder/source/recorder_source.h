@@ -68,6 +68,7 @@ struct measurement_input {
     int64_t now_s;
     const char *protocol;     /* for HTTP, as the status names it */
     uint32_t writer;          /* from database_routes_select(), or 0 */
+    const char *scope;        /* that limits the measurements; or NULL */
     struct stream *last;      /* of the last row; NULL if it has none */
     struct u32_array targets; /* the other sources that got rows, by number */
     ARRAY(bool) is_target;    /* numbered like the sources */

@@ -312,13 +312,19 @@ static void note_refusal(struct source_set *set, const char *name) {
                       "of many measurements, or raise max-streams");
 }
 
-/* The limit is for new streams. Stored ones get in whoever writes first. */
+/* A writer at its quota must not use up the streams of the others. */
+static bool has_stream_room(const struct source_set *set) {
+    return source_set_measurement_count(set) < set->settings->max_streams &&
+           !series_budget_lacks(set->budget.writer, 1);
+}
+
+/* The limits are for new streams. Stored ones get in whoever writes first. */
 static bool admits_stream(const struct source_set *set,
                           const struct source *source, const char *name) {
     if (source != NULL && !source->is_dormant) {
         return true;
     }
-    return source_set_measurement_count(set) < set->settings->max_streams ||
+    return has_stream_room(set) ||
            ((source == NULL || !source->is_dropped) &&
             series_store_exists(set->config.state, name));
 }
@@ -335,6 +341,10 @@ static struct stream *activate_stream(struct source_set *set,
         return NULL;
     }
     if (!admits_stream(set, source, name)) {
+        if (series_budget_lacks(set->budget.writer, 1)) {
+            (void)series_budget_refuse(set->budget.writer, fault);
+            return NULL;
+        }
         (void)fault_set(fault, QRES_E_LIMIT,
                         "reached the limit of %u streams; use tags instead of "
                         "many measurements, or raise max-streams",
@@ -395,7 +405,7 @@ static int choose_stream(struct source_set *set,
     bool may_reserve =
         holder == NULL && !set->is_closed &&
         !has_qualified_setting(set->settings, owner, measurement) &&
-        source_set_measurement_count(set) < set->settings->max_streams;
+        has_stream_room(set);
 
     RETURN_IF_ERROR(stream_owner_route(&set->locator, owner, measurement,
                                        may_reserve, name, fault));

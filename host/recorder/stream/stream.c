@@ -322,7 +322,11 @@ static int index_row(struct stream *stream, const struct series_row *row,
         return fault->result;
     }
     may_exceed = may_exceed || stream_admit_recent(stream, row);
-    report_series_limit(stream, may_exceed, fault);
+    /* Whoever set the quota reports that. */
+    if (stream->config.budget->writer == NULL ||
+        !stream->config.budget->writer->has_refused) {
+        report_series_limit(stream, may_exceed, fault);
+    }
     if (may_exceed) {
         *fault = (struct fault){0};
     }

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "fault.h"
+#include "scope.h"
 #include "stream_case.h"
 
 #define DATABASES_PATH     "%s/databases/catalog"
@@ -38,6 +39,7 @@ struct database {
 
 struct database_catalog {
     const char *state;
+    const char *scope; /* set by the reader to hide streams; or NULL */
     ARRAY(struct database) databases; /* in the order of creation */
     bool had_idle_durations; /* those of a single namespace; they now are 0 */
     bool is_stored;          /* it comes from an intact file */

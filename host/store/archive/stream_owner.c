@@ -362,7 +362,8 @@ int database_list_streams(const struct database_catalog *catalog,
         if ((size == 0 || is_of_measurement(name, plain)) &&
             stream_name_is_stored(name) && !stream_name_is_internal(name) &&
             (database[0] == '\0' ||
-             is_stream_visible(state, name, database, policy))) {
+             is_stream_visible(state, name, database, policy)) &&
+            scope_has_stream(catalog->scope, state, name)) {
             result = string_array_add(streams, name);
         }
     }

@@ -363,7 +363,22 @@ void series_builder_free(struct series_builder *builder);
 struct series_budget {
     uint32_t count;
     uint32_t max;
+    /*
+     * The quota of the writer whose rows are being added; or NULL. It is charged
+     * for a new series until a sweep removes that, and must exist as long.
+     */
+    struct series_budget *writer;
+    bool has_refused; /* a writer's; whoever reports that clears it */
 };
+
+/* Whether it has no room for `count` more series. Accepts NULL. */
+static inline bool series_budget_lacks(const struct series_budget *budget,
+                                       uint32_t count) {
+    return budget != NULL && (uint64_t)budget->count + count > budget->max;
+}
+
+/* Returns QRES_E_LIMIT for the quota of a writer, and sets `has_refused`. */
+int series_budget_refuse(struct series_budget *writer, struct fault *fault);
 
 /* Zeroed is empty. Series are numbered from 0, without gaps. */
 struct series_index {
@@ -372,6 +387,7 @@ struct series_index {
     struct name_table pairs;    /* the numbers of a key and a field */
     struct qres_buffer is_used; /* uint8_t per series, since the last sweep */
     struct u32_array numbers;   /* of the fields of the last row */
+    ARRAY(struct series_budget *) writers; /* per series; or NULL */
 };
 
 static inline uint32_t series_index_count(const struct series_index *index) {
