@@ -25,10 +25,9 @@ Later versions may add keys to an object; existing keys keep their name and type
 
 ## Authentication and errors
 
-If [`token-file`](configuration.md) is set, every request must carry the token, either
-as `Authorization: Bearer TOKEN` or as the password of Basic authentication with any
-user name. The token in `read-token-file` permits only GET requests and queries.
-The token in `write-token-file` only [adds rows](../guides/run-the-recorder.md#allow-remote-clients).
+A request carries its token as `Authorization: Bearer TOKEN`, or as the password of Basic
+authentication with any user name. [Control access](../guides/access.md) describes the
+roles and limits of tokens, and the rights of local users without one.
 With `tls-cert-file`, the server uses
 [HTTPS](../guides/run-the-recorder.md#serve-https).
 
@@ -38,11 +37,12 @@ brackets. These errors apply to all routes:
 | Status | Cause |
 | --- | --- |
 | 400 | The request is not valid HTTP/1.1 (`syntax`), or its gzip data is damaged or truncated (`gzip`). |
-| 401 | The token is missing or wrong (`token`). |
+| 401 | The token is missing, wrong or revoked (`token`). |
 | 403 | The request has no valid token, and `Host` is not an IP address, `localhost`, the machine's name, `NAME.local`, the name given to `http` or one in `http-hosts` (`host`). |
 | 403 | The request comes from a page of another origin (`origin`). |
-| 403 | A POST request other than a query has the read-only token, or `http-read-only` is set (`read-only`). |
-| 403 | The write-only token does not permit this route or statement (`write-only`). |
+| 403 | The role `read` or `operate` does not permit this change, or `http-read-only` is set (`read-only`). |
+| 403 | The role `write` does not permit this route or statement (`write-only`). |
+| 403 | The token is limited to other databases or streams (`scope`). |
 | 404 | The path is neither a route nor a dashboard file (`path`). |
 | 405 | The route does not accept this method (`method`); `Allow` lists those that it accepts. |
 | 411 | `Content-Length` is invalid, or `Transfer-Encoding` is not `chunked` (`length`). |

@@ -367,10 +367,9 @@ bool web_require_right(const struct web_call *call, enum web_right right);
 bool web_covers(const struct web_call *call, const char *stream);
 /* The same for a typed name. Returns false after refusing the request. */
 bool web_require_stream(const struct web_call *call, const char *typed);
-/* The same for an alert, and for an event whose key has the stream `topic`. */
 bool web_covers_alert(const struct web_call *call, const struct alert *alert);
-bool web_covers_topic(void *web, const struct http_caller *caller,
-                      const char *topic);
+/* The size of the start of an alert's or event's text that a scope permits. */
+size_t web_measure_own_text(const char *text);
 /* As status_writes(), but the reason tells the caller no more than it may know. */
 bool web_can_write(const struct web_call *call, char reason[STATUS_REASON]);
 /* Whether a text contains one of the tokens, even a truncated one. */
@@ -398,6 +397,12 @@ web_writer web_write_stats;
 web_writer web_write_analytics;
 web_writer web_write_wisdom;
 web_writer web_write_settings;
+
+/* web_events.c */
+web_page web_listen;
+hook_event_callback web_tell_event;
+bool web_may_receive(void *web, const struct http_caller *caller,
+                     const char *topic);
 
 /* web_names.c */
 web_page web_names;

@@ -18,7 +18,6 @@
 
 static web_page get_pins;
 static web_page post_pin;
-static web_page listen_to_events;
 static web_writer write_routes;
 
 /* The rights of a route whose handler applies the scope of a limited token. */
@@ -94,7 +93,7 @@ static const struct route {
      .page = web_post_model_trainer, .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v1/model/start", RIGHT_FULL, .page = web_post_model_start,
      .kind = HTTP_WRITE},
-    {HTTP_GET, "/api/v1/events", SCOPED(READ), .page = listen_to_events},
+    {HTTP_GET, "/api/v1/events", SCOPED(READ), .page = web_listen},
     {HTTP_GET, "/api/v1/storage", RIGHT_READ, .page = web_storage},
     {HTTP_POST, "/api/v1/names", SCOPED(READ), .page = web_names},
     {HTTP_GET, "/api/v1/pins", RIGHT_READ, .page = get_pins},
@@ -172,40 +171,6 @@ static void get_pins(const struct web_call *call) {
 
 static void post_pin(const struct web_call *call) {
     web_with_form(call, change_pin);
-}
-
-/* ---- events ------------------------------------------------------------- */
-
-static void listen_to_events(const struct web_call *call) {
-    if (call->request->is_upgrade) {
-        http_listen(call->exchange);
-    } else {
-        http_refuse(call->exchange, 426, "upgrade",
-                    "this route requires a WebSocket connection; connect with "
-                    "a WebSocket client");
-    }
-}
-
-static void is_told(void *context, const char *kind, const char *stream,
-                    const char *text) {
-    struct web *web = context;
-    char event[JSON_QUOTE_BOUND(30 + STREAM_NAME_SIZE + HOOK_TEXT_SIZE) + 128];
-    struct json json = {.memory = event, .memory_size = sizeof event};
-    char now[40];
-
-    wall_clock_text(now);
-    json_open_compact(&json, NULL, '{');
-    json_text(&json, "time", now);
-    json_bytes(&json, "kind", kind, strnlen(kind, 30));
-    json_bytes(&json, "stream", stream, strnlen(stream, STREAM_NAME_SIZE));
-    json_bytes(&json, "text", text, strnlen(text, HOOK_TEXT_SIZE));
-    json_close(&json, '}');
-    /* Without the line break. */
-    http_tell(web->server, stream, event, json.size - 1);
-}
-
-static void has_written(void *context) {
-    web_ingest_advance(context);
 }
 
 /* ---- routes ------------------------------------------------------------- */
@@ -452,6 +417,10 @@ static const char *list_aliases(struct web *web) {
     return (const char *)web->aliases.data;
 }
 
+static void has_written(void *context) {
+    web_ingest_advance(context);
+}
+
 static bool begin(struct web *web) {
     const struct settings *settings = web->config.settings;
     char reason[REASON_SIZE] = "out of memory";
@@ -462,7 +431,7 @@ static bool begin(struct web *web) {
                                  .screen = screen_request,
                                  .ask = is_asked,
                                  .describe = describe_route,
-                                 .may_receive = web_covers_topic,
+                                 .may_receive = web_may_receive,
                                  .on_refusal = web_log_refusal,
                                  .context = web};
     struct net_endpoint endpoint;
@@ -505,7 +474,7 @@ static bool begin(struct web *web) {
     web->socket = config.socket;
     web_readers_open(web);
     web_survey_open(web);
-    hook_add_listener(web->config.hook, is_told, web);
+    hook_add_listener(web->config.hook, web_tell_event, web);
     web->config.hook->has_written = has_written;
     web->config.hook->on_notice = web_callers_refresh;
     web->config.hook->context = web;

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "outage_watch.h"
 #include "protocol_http.h"
 #include "recorder_daemon_private.h"
 #include "unprotected.h"
@@ -82,19 +83,19 @@ bool web_require_stream(const struct web_call *call, const char *typed) {
     return true;
 }
 
-/* The recorder's own alerts name any stream, under the topic "recorder". */
-bool web_covers_topic(void *web, const struct http_caller *caller,
-                      const char *topic) {
-    const char *scope = ((const struct web_caller *)caller)->token.scope;
-
-    return !scope_is_limited(scope) ||
-           (strcmp(topic, "recorder") != 0 &&
-            scope_has_stream(scope, ((struct web *)web)->config.status->state,
-                             topic));
+/* The later kinds concern the whole recorder, and their stream is a label. */
+bool web_covers_alert(const struct web_call *call, const struct alert *alert) {
+    return alert->key.kind <= ALERT_RULE
+               ? web_covers(call, alert->key.stream)
+               : !scope_is_limited(call->caller->token.scope);
 }
 
-bool web_covers_alert(const struct web_call *call, const struct alert *alert) {
-    return web_covers_topic(call->web, &call->caller->http, alert->key.stream);
+/* The event of a rule may quote its second condition, or suggest streams. */
+size_t web_measure_own_text(const char *text) {
+    bool is_of_rule = strncmp(text, "rule ", strlen("rule ")) == 0;
+    const char *end = strstr(text, is_of_rule ? ": " : OUTAGE_OTHERS_TEXT);
+
+    return end != NULL ? (size_t)(end - text) : strlen(text);
 }
 
 /* ---- the log ------------------------------------------------------------ */

@@ -204,7 +204,10 @@ static void write_alert(void *context, struct alert *alert) {
     } else {
         json_integer(json, "end_ms", alert->end_s * 1000);
     }
-    json_text(json, "text", alert->text);
+    json_bytes(json, "text", alert->text,
+               scope_is_limited(query->call->caller->token.scope)
+                   ? web_measure_own_text(alert->text)
+                   : strlen(alert->text));
     if (key->kind == ALERT_RULE) {
         write_worst(query, alert);
     }

@@ -174,11 +174,11 @@ void event_limit_report_incidents(struct hook *hook, bool is_last) {
                 .key.stream = quota->stream,
                 .reach = i == SWITCH_QUOTA ? EVENT_REDUNDANT : EVENT_FOR_ALL};
 
-            (void)snprintf(
-                text, sizeof text,
-                "further %sincidents in all streams: %llu (too many to "
-                "report individually)",
-                i == 1 ? "resolved " : "", (unsigned long long)quota->omitted);
+            (void)snprintf(text, sizeof text,
+                           "further %s" INCIDENT_SUMMARY_TEXT
+                           "%llu (too many to report individually)",
+                           i == 1 ? "resolved " : "",
+                           (unsigned long long)quota->omitted);
             hook_send(hook, &event);
             quota->omitted = 0;
         }

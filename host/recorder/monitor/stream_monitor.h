@@ -168,6 +168,9 @@ bool event_limit_admit(struct event_limit *limit, struct hook *hook,
 void event_limit_summarise(struct event_limit *limit, struct hook *hook,
                            const char *stream, int64_t now_s);
 
+/* In the event that counts the incidents beyond the limit. */
+#define INCIDENT_SUMMARY_TEXT "incidents in all streams: "
+
 /* Once a second: reports incidents. `is_last` leaves none for later. */
 void event_limit_report_incidents(struct hook *hook, bool is_last);
 

@@ -266,8 +266,8 @@ static void write_advice(const struct outage_check *check,
             name.device);
     }
     (void)snprintf(out, SILENCE_ADVICE_SIZE,
-                   HUB_ADVICE ", because other devices also stopped: %s%s",
-                   names, others->count > OTHERS_NAMED ? MORE_TEXT : "");
+                   HUB_ADVICE OUTAGE_OTHERS_TEXT "%s%s", names,
+                   others->count > OTHERS_NAMED ? MORE_TEXT : "");
 }
 
 static void raise_silent(struct outage_check *check, struct reporter *reporter,

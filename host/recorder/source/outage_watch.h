@@ -12,6 +12,9 @@
 
 #include "stream_monitor.h"
 
+/* In the text of an alert, it precedes the names of devices in any stream. */
+#define OUTAGE_OTHERS_TEXT ", because other devices also stopped: "
+
 struct source_set;
 struct stream;
 
