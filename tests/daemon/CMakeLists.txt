@@ -101,6 +101,7 @@ sized_recorder_test(member member test_member.py 100 1000)
 
 recorder_tests(main query series_storage web orphans)
 recorder_tests(extended compaction_transforms webhooks http_readers access spans)
+recorder_tests(extended rights tokens)
 recorder_tests(peers influx http_clients)
 if(CMAKE_GENERATOR STREQUAL Ninja AND NOT slow_build AND NOT QRES_JOIN_SOURCES)
   recorder_test(llhttp GROUP peers)
@@ -136,7 +137,7 @@ long_recorder_test(delete durability test_delete.py 1 faults_in_series
 recorder_tests(extended databases ignored_case)
 long_recorder_test(databases durability test_databases.py 1
   statements_survive_faults first_writes_survive_faults)
-recorder_tests(peers migration remote_write)
+recorder_tests(peers migration remote_write token_clients)
 long_recorder_test(import influx test_migration.py
   large_import_loses_and_refuses_nothing)
 long_recorder_test(export influx test_migration.py real_exports_are_imported)
