@@ -36,6 +36,7 @@ nav:
       - guides/recovery.md
   - Recorder:
       - guides/run-the-recorder.md
+      - guides/access.md
       - guides/container.md
       - guides/upgrade.md
       - guides/recorder-input.md

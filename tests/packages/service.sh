@@ -44,14 +44,46 @@ urllib.request.urlopen(urllib.request.Request("http://localhost:7380/health",
     headers={"Authorization": "Bearer " + sys.argv[1]}))' "$1"
 }
 
+# status_as USER PATH [CURL_OPTION...]
+status_as() {
+    user=$1 path=$2
+    shift 2
+    setpriv --reuid "$user" curl --disable -s --noproxy '*' -o /dev/null \
+        -w '%{http_code}' "$@" "http://127.0.0.1:7380$path"
+}
+
+answers() {
+    wanted=$1
+    shift
+    [ "$(status_as "$@")" = "$wanted" ]
+}
+
+# The sandbox must let the recorder find out who has connected.
+tell_users_apart() {
+    sed -i '1i http = 7380\ninflux = yes' $settings
+    systemctl restart qresd && patiently answers 200 root /api/status &&
+        answers 401 daemon /api/status &&
+        answers 204 daemon '/write?db=telegraf' -d 'cpu v=1' &&
+        answers 401 daemon /query -d 'q=DROP DATABASE telegraf' &&
+        ! setpriv --reuid daemon qres query --state /var/lib/qres oven
+}
+
+create_and_revoke() {
+    token=$(qres token create grafana --role read) &&
+        answers 200 daemon /api/status -u "any:$token" &&
+        systemctl restart qresd &&
+        patiently answers 200 daemon /api/status -u "any:$token" &&
+        qres token revoke grafana &&
+        answers 401 daemon /api/status -u "any:$token"
+}
+
 # As docs/guides/run-the-recorder.md has it: the file is root's alone.
 read_a_secret() {
     (umask 077 && echo 0123456789abcdef0123456789abcdef >/etc/qres/token)
     mkdir -p /etc/systemd/system/qresd.service.d
     printf '[Service]\nLoadCredential=token:/etc/qres/token\n' \
         >/etc/systemd/system/qresd.service.d/token.conf
-    sed -i '1i http = 7380\ntoken-file = /run/credentials/qresd.service/token' \
-        $settings
+    sed -i '1i token-file = /run/credentials/qresd.service/token' $settings
     systemctl daemon-reload && systemctl restart qresd &&
         patiently healthy 0123456789abcdef0123456789abcdef && ! healthy wrong
 }
@@ -107,6 +139,8 @@ purge() {
 
 row "a service that follows a file" start
 row "may do little" systemd-analyze security --threshold=20 qresd
+row "other local users only send rows" tell_users_apart
+row "a named token" create_and_revoke
 row "a secret that is root's" read_a_secret
 row "new settings while it runs" reload
 row "MQTT with TLS" subscribe_with_tls

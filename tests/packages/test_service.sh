@@ -17,7 +17,7 @@ if ! unshare --mount --pid --fork "$layered" "$work" true; then
     echo "skipped: this user may not mount a layer"
     exit 77
 fi
-echo 1..8
+echo 1..10
 (cd "$build" && cpack -B "$work/made") >"$work/log" 2>&1 ||
     { cat "$work/log" && exit 1; }
 echo "ok 1 - cpack"

@@ -171,11 +171,11 @@ const struct setting_key setting_keys[] = {
     {"http", "PORT", TOPIC_HTTP, 1, TEXT("address"), OF(http),
      .check = setting_check_http,
      .help = "serve the HTTP API and dashboard; PORT listens on 127.0.0.1, "
-             "and ADDRESS:PORT requires --token-file unless ADDRESS is a "
+             "and ADDRESS:PORT requires a token unless ADDRESS is a "
              "loopback address",
      .details = "See [HTTP API](http-api.md)."},
     {"token-file", "FILE", TOPIC_HTTP, 2, TEXT("path"), OF(token_file),
-     .help = "require the token in FILE in every HTTP request",
+     .help = "require a token in every HTTP request, and give the one in FILE full access; see also `qres token`",
      .details = "It has 16 or more printable ASCII characters without spaces. "
                 "Only its owner may have access to the file."},
     {"read-token-file", "FILE", TOPIC_HTTP, 3, TEXT("path"),
@@ -242,7 +242,7 @@ const struct setting_key setting_keys[] = {
              "high-security; --show prints the resulting configuration",
      .details = "See [Presets](#presets)."},
     {"token-always", "yes|no", TOPIC_HTTP, 7, BOOLEAN, OF(token_always),
-     .help = "require --token-file even if --http listens on a loopback "
+     .help = "require a token even if --http listens on a loopback "
              "address"},
     {"http-read-only", "yes|no", TOPIC_HTTP, 8, BOOLEAN, OF(http_read_only),
      .help = "reject HTTP requests that post rows, change rules or names, or "
@@ -512,7 +512,7 @@ const struct setting_key setting_keys[] = {
              "missing databases; requires --token-file",
      .details =
          "Give it to devices. See "
-         "[Tokens](../guides/run-the-recorder.md#allow-remote-clients)."},
+         "[Tokens](../guides/access.md#use-token-files)."},
     {"acknowledge", "WHEN", TOPIC_HTTP, TEXT("name"), OF(acknowledge),
      .choices = "synced early", .initial = "synced", .is_quiet = true,
      .help = "when to acknowledge HTTP writes: synced (once they are durable) "
