@@ -313,7 +313,9 @@ def other_users_only_send_rows(node):
     ]
     refused += [("GET", path) for path in ("/", "/metrics", "/api/config")]
     for request, (status, text) in zip(refused, as_stranger(site.port, *refused)):
-        assert status == 401 and "qres token create NAME --role" in text, request
+        role = "full" if re.search("DROP|WITH", request[1]) else "read"
+        remedy = f"qres token create NAME --role {role} --state {node.state.resolve()}`"
+        assert status == 401 and remedy in text, (request, text)
     assert len(site.values(None, "SELECT * FROM cpu", db="telegraf")) == 1
     assert site.writer("local-user")["series"] == 2
 

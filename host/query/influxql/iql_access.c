@@ -34,8 +34,8 @@ void iql_check_additions(struct iql_query *query,
                 : is_anonymous || !lists_databases) {
             (void)fault_set(
                 &query->control.fault, QRES_E_STATE,
-                "%s%s is not permitted, because %s can only add rows; send a "
-                "token from `sudo qres token create NAME --role %s`",
+                "%s%s is not permitted, because %s can only add rows; it "
+                "requires the role %s",
                 statement->form->keywords, has_policy ? " ... WITH" : "",
                 is_anonymous ? "other local users without a token"
                              : "this token",

@@ -365,6 +365,25 @@ static bool log_change(const char *state, const char *line) {
     return true;
 }
 
+static void refuse_influxql(const struct influxql_request *request, int result,
+                            const char *reason) {
+    char advice[TOKEN_ADVICE_SIZE];
+
+    if (result == QRES_E_STATE && request->is_anonymous) {
+        bool only_reads = strstr(reason, "role read") != NULL;
+
+        web_advise_token(request->state, only_reads ? "read" : "full", advice);
+        (void)printf("n401 token %s, so %s", reason, advice);
+        return;
+    }
+    (void)printf("n%s %s",
+                 result == QRES_E_ARG     ? "400 invalid"
+                 : result != QRES_E_STATE ? "500 memory"
+                 : request->only_adds     ? "403 write-only"
+                                          : "403 read-only",
+                 reason);
+}
+
 static bool answer_influxql(char **words, bool is_packed,
                             struct series_cache *cache) {
     struct answer answer = {0};
@@ -404,13 +423,7 @@ static bool answer_influxql(char **words, bool is_packed,
     result = is_packed ? message_pack_run(&request, &fault)
                        : influxql_run(&request, &fault);
     if (!answer.is_begun) {
-        (void)printf("n%s %s",
-                     result == QRES_E_ARG     ? "400 invalid"
-                     : result != QRES_E_STATE ? "500 memory"
-                     : request.is_anonymous   ? "401 token"
-                     : request.only_adds      ? "403 write-only"
-                                              : "403 read-only",
-                     fault.reason);
+        refuse_influxql(&request, result, fault.reason);
     }
     return (is_packed ? result == QRES_OK : putchar('\0') != EOF) &&
            fflush(stdout) == 0;

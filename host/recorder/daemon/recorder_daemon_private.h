@@ -361,6 +361,10 @@ void web_write_writers(const struct web *web, struct json *json);
 void web_write_writer_metrics(const struct web *web, FILE *out);
 
 /* web_access.c */
+#define TOKEN_ADVICE_SIZE 256
+/* The command that gives a local user a token for this recorder. */
+void web_advise_token(const char *state, const char *role,
+                      char out[TOKEN_ADVICE_SIZE]);
 /* Returns false after refusing the request. */
 bool web_require_right(const struct web_call *call, enum web_right right);
 /* Whether the caller's scope has a stream, given by its stored name. */

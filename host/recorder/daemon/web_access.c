@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "input.h"
 #include "outage_watch.h"
 #include "protocol_http.h"
 #include "recorder_daemon_private.h"
@@ -17,37 +18,50 @@
 
 /* ---- roles -------------------------------------------------------------- */
 
+void web_advise_token(const char *state, const char *role,
+                      char out[TOKEN_ADVICE_SIZE]) {
+    char *absolute = platform_real_path(state);
+
+    (void)snprintf(out, TOKEN_ADVICE_SIZE,
+                   "send a token from `sudo qres token create NAME --role %s "
+                   "--state %s`",
+                   role, SHELL_WORD(absolute != NULL ? absolute : state));
+    free(absolute);
+}
+
 bool web_require_right(const struct web_call *call, enum web_right right) {
     static const enum token_role least[] = {[RIGHT_FULL] = ROLE_FULL,
                                             [RIGHT_OPERATE] = ROLE_OPERATE,
                                             [RIGHT_READ] = ROLE_READ,
                                             [RIGHT_WRITE] = ROLE_WRITE};
+    static const char *const abilities[] = {
+        [ROLE_WRITE] = "can only add rows",
+        [ROLE_READ] = "is read-only",
+        [ROLE_OPERATE] = "can only read, acknowledge and silence"};
     enum token_role role = call->caller->token.role;
-    char message[256];
+    char advice[TOKEN_ADVICE_SIZE];
+    char message[TOKEN_ADVICE_SIZE + 64];
 
     if (right == RIGHT_ANY || role == ROLE_FULL || role == least[right] ||
         (role == ROLE_OPERATE && right == RIGHT_READ)) {
         return true;
     }
-    (void)snprintf(
-        message, sizeof message,
-        "%s; check the method and the path, or send a token from `sudo qres "
-        "token create NAME --role %s`",
-        call->caller->is_stranger
-            ? "without a token, other local users can only add rows"
-        : role == ROLE_WRITE ? "this token can only add rows"
-        : role == ROLE_READ
-            ? "this token is read-only"
-            : "this token can only read, acknowledge and silence",
-        token_role_names[least[right]]);
     /* Status 401 makes a browser ask for a token. */
     if (call->caller->is_stranger) {
+        web_advise_token(call->web->config.status->state,
+                         token_role_names[least[right]], advice);
+        (void)snprintf(
+            message, sizeof message,
+            "without a token, other local users can only add rows; %s", advice);
         http_refuse_token(call->exchange, 401, "token", message);
-    } else {
-        http_refuse_token(call->exchange, 403,
-                          role == ROLE_WRITE ? "write-only" : "read-only",
-                          message);
+        return false;
     }
+    (void)snprintf(message, sizeof message,
+                   "this token %s; check the method and the path, or use a "
+                   "token with the role %s",
+                   abilities[role], token_role_names[least[right]]);
+    http_refuse_token(call->exchange, 403,
+                      role == ROLE_WRITE ? "write-only" : "read-only", message);
     return false;
 }
 
