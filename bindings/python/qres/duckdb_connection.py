@@ -92,8 +92,8 @@ def connect_duckdb(database: Union[str, os.PathLike[str]] = ":memory:",
                    config: Optional[Mapping[str, Any]] = None) -> Any:
     """Opens a DuckDB connection that supports `SELECT * FROM 'logs/*.qres'`.
 
-    The extension is unsigned, so the connection has `allow_unsigned_extensions` set:
-    its SQL can load any native code unless `enable_external_access` is false.
+    The extension is unsigned, so `allow_unsigned_extensions` is set while it loads, and
+    then turned off unless `config` sets it.
     Warnings about the files of a query are issued as `Notice`, and those about its rows
     go to standard error.
 
@@ -114,15 +114,17 @@ def connect_duckdb(database: Union[str, os.PathLike[str]] = ":memory:",
         duckdb.Error: DuckDB cannot open the database or rejects a setting.
     """
     duckdb = import_duckdb()
-    settings = {"allow_unsigned_extensions": True,
-                **{name.lower(): value for name, value in (config or {}).items()}}
+    settings = {name.lower(): value for name, value in (config or {}).items()}
     deferred: dict[str, Any] = {}
+    if str(settings.get("allow_unsigned_extensions")).lower() not in ("true", "1"):
+        deferred["allow_unsigned_extensions"] = False
     if str(settings.get("enable_external_access")).lower() in ("true", "1"):
         del settings["enable_external_access"]  # the default, which SET refuses
     if release_of(duckdb) >= OLDEST_UNGUARDED_RELEASE:  # warnings_as_errors needs a log
-        deferred = {"logging_level": "WARNING", "enable_logging": True}
+        deferred.update(logging_level="WARNING", enable_logging=True)
     deferred.update({name: settings.pop(name) for name in (*deferred, *RESTRICTIONS)
                      if name in settings})
+    settings["allow_unsigned_extensions"] = True
     connection = duckdb.connect(os.fspath(database), read_only, settings)
     try:
         connection = load_extension(duckdb, connection)

@@ -461,6 +461,9 @@ def test_database_file(directory):
             connection.execute("DROP VIEW t")
     pair = [qres.connect_duckdb("a.db", config=OFFLINE) for _ in range(2)]
     assert [rows(connection, "FROM t") for connection in pair] == [[(1,)]] * 2
+    setting = "SELECT current_setting('allow_unsigned_extensions')"
+    assert [rows(connection, setting) for connection in pair] == [[(False,)]] * 2
+    assert rows(qres.connect_duckdb(config=UNSIGNED), setting) == [(True,)]
 
 
 def test_choice_of_the_interface(directory):
