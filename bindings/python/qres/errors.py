@@ -6,7 +6,9 @@ Python itself would raise, so that `except FileNotFoundError` works.
 
 import contextlib
 import errno
+import os
 import re
+import shlex
 import sys
 import warnings
 from collections.abc import Iterator
@@ -74,6 +76,16 @@ class Notice(UserWarning):
     """A warning that a call succeeded with a caveat, such as lost attributes."""
 
 
+def with_state_remedy(text: str) -> str:
+    """Adds the remedy if an error is about a recorder's closed state directory."""
+    found = re.match(r"(.+?)/archive\b.*Permission denied$", text)
+    if not found or sys.platform == "win32" or os.access(found[1], os.X_OK):
+        return text
+    user = os.geteuid()
+    return (f"{text}; query the recorder over HTTP, or run `sudo setfacl -Rm "
+            f"u:{user}:rX,d:u:{user}:rX {shlex.quote(found[1])}`")
+
+
 @contextlib.contextmanager
 def file_errors(name: str) -> Iterator[None]:
     """Makes an OSError a FileError."""
@@ -85,8 +97,8 @@ def file_errors(name: str) -> Iterator[None]:
         kinds: dict[type, type[FileError]] = {
             FileNotFoundError: MissingFileError, FileExistsError: FileTakenError,
             PermissionError: ForbiddenFileError}
-        own = kinds.get(type(error), FileError)(
-            f"{error.filename or name}: {error.strerror or error}")
+        own = kinds.get(type(error), FileError)(with_state_remedy(
+            f"{error.filename or name}: {error.strerror or error}"))
         own.errno = error.errno
         raise own from error
 
@@ -139,7 +151,7 @@ def make_error(code: int, text: str) -> QresError:
         lib.QRES_E_MEMORY: SpaceError, lib.QRES_E_EXISTS: FileTakenError,
         lib.QRES_E_FOUND: ColumnError,
     }
-    text = own_words(text)
+    text = with_state_remedy(own_words(text))
     kind = classes.get(code, DataError)
     if code in (lib.QRES_E_IO, lib.QRES_E_FOUND) and MISSING.search(text):
         kind = MissingFileError

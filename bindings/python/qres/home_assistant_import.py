@@ -14,6 +14,7 @@ import json
 import math
 import os
 import re
+import shlex
 import sqlite3
 import sys
 import time
@@ -23,7 +24,6 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from fnmatch import fnmatchcase
 from functools import lru_cache, partial
-from pathlib import Path
 from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
@@ -469,12 +469,30 @@ class Import:
                      f"the cause and run the command {self.again} to add them")
 
 
+def is_exposed(path: str, status: os.stat_result) -> bool:
+    """The recorder's rule for secret files; see spec/recorder.md 9.3."""
+    if sys.platform == "win32":
+        return False
+    if os.path.normpath(path).startswith("/run/secrets/"):
+        return bool(status.st_mode & 0o022)
+    is_lent = status.st_uid != os.geteuid() or (status.st_uid == 0 < status.st_gid)
+    return bool(status.st_mode & (0o027 if is_lent else 0o077))
+
+
+def read_token_file(path: str) -> str:
+    with open(path, "rb") as file:
+        if is_exposed(path, os.fstat(file.fileno())):
+            raise UsageError(f"{path}: other users can access this secret file; "
+                             f"run `chmod 600 {shlex.quote(path)}`")
+        return file.read().decode("utf-8-sig", "replace")
+
+
 def import_history(source: str, url: str, database: str | None, token_file: str | None,
                    exclude: list[str], takes_all: bool, quiet: bool,
                    say: Callable[[str], None]) -> bool:
     """Returns whether the recorder accepted every row."""
     token_file = token_file or os.environ.get("QRES_TOKEN_FILE")
-    recorder = Recorder(url, Path(token_file).read_text("latin-1") if token_file
+    recorder = Recorder(url, read_token_file(token_file) if token_file
                         else os.environ.get("QRES_TOKEN") or None)
     again = "again"
     try:

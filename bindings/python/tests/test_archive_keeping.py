@@ -352,5 +352,14 @@ def test_range_without_a_zone(directory):
         assert command("cat", "t.qres", "--from", "2025-06-01") == ""
 
 
+@posix_only
+def test_a_closed_state_directory_has_a_remedy(_):
+    text = "my state/archive/x: cannot open: Permission denied"
+    for is_open in False, True:
+        with mock.patch("os.access", return_value=is_open):
+            message = qres.errors.with_state_remedy(text)
+        assert message.endswith(":rX 'my state'`") != is_open, message
+
+
 if __name__ == "__main__":
     sys.exit(run_module(globals()))

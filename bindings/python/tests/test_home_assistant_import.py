@@ -368,6 +368,12 @@ def refusals_and_retention_are_reported(site):
     site.serve(*options, "--max-streams", "1", "--keep-days", "30")
     for given in (), ("--token-file", options[3]), ("--token-file", options[5]):
         assert "requires the full token" in site.run(*given, status=2)
+    exposed = site.folder / "exposed"
+    exposed.write_bytes(b"\xef\xbb\xbfread-token-0123456789abcdef \r\n")
+    exposed.chmod(0o644)
+    assert f"`chmod 600 {exposed}`" in site.run("--token-file", str(exposed), status=2)
+    exposed.chmod(0o600)
+    assert "requires the full token" in site.run("--token-file", str(exposed), status=2)
     with patch.dict(os.environ, QRES_TOKEN="token-0123456789abcdef"):
         log = site.run("-q", status=1)
     assert "max-streams" in log and "refused 1 of the rows" in log, log
