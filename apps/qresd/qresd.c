@@ -65,6 +65,11 @@ static bool reserve_next_state(const struct recorder *recorder,
     return is_reserved;
 }
 
+static bool accept_secret_files(const struct qresd_options *options) {
+    return qresd_must_keep_recording(options) ||
+           secrets_check_files(options->settings);
+}
+
 static bool read_settings(const struct recorder *recorder,
                           struct settings *next) {
     struct qresd_options options = {.settings = next};
@@ -73,7 +78,8 @@ static bool read_settings(const struct recorder *recorder,
         return false;
     }
     settings_digest_system(next);
-    return learner_set_check(next) && web_check_tls(next) &&
+    return accept_secret_files(&options) && learner_set_check(next) &&
+           web_check_tls(next) &&
            (recorder->is_test || reserve_next_state(recorder, next));
 }
 
@@ -307,6 +313,7 @@ static int run_once(const struct qresd_options *options) {
         settings_warn(options->settings);
     }
     if (options->show) {
+        (void)secrets_check_files(options->settings);
         settings_show(options->settings, state, stdout);
     } else if (maintain(options, state) != QRES_OK) {
         code = QRESD_EXIT_IO;
@@ -440,8 +447,9 @@ int main(int argc, char **argv) {
         code = options.help || options.version || options.show ||
                        options.tend || options.trust_clock
                    ? run_once(&options)
-               : options.check_notifications ? check_notifications(&recorder)
-                                             : run_recorder(&recorder);
+               : !accept_secret_files(&options) ? QRESD_EXIT_IO
+               : options.check_notifications    ? check_notifications(&recorder)
+                                                : run_recorder(&recorder);
     }
     settings_free(&recorder.settings);
     return code;

@@ -418,19 +418,18 @@ static bool check_targets(const struct settings *settings,
         return false;
     }
     return remote_settings_check_files(settings, reason) &&
-           secrets_check(settings, reason) &&
+           secrets_check_logins(settings, reason) &&
            (settings->mqtt.events == NULL ||
             (settings_mqtt_check(settings, reason) &&
              settings_mqtt_check_files(settings, reason)));
 }
 
-/* Such a recorder starts despite an exposed secret, and raises an alert. */
-static bool must_keep_recording(const struct qresd_options *options) {
+bool qresd_must_keep_recording(const struct qresd_options *options) {
     char *state = state_folder(options->settings->state);
     bool has_rows = state != NULL && state_has_recordings(state);
 
     free(state);
-    return has_rows && !options->test;
+    return has_rows && !options->test && !options->check_notifications;
 }
 
 static bool complete_settings(const struct qresd_options *options,
@@ -459,8 +458,8 @@ static bool complete_settings(const struct qresd_options *options,
            (options->tend || settings_check_addresses(settings, reason)) &&
            (options->tend || options->show ||
             (recorder_check_files(settings, reason) &&
-             (must_keep_recording(options) ||
-              secrets_check(settings, reason))));
+             (qresd_must_keep_recording(options) ||
+              secrets_check_logins(settings, reason))));
 }
 
 bool qresd_options_parse(struct qresd_options *options, int count,

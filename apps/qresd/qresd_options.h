@@ -40,4 +40,7 @@ bool qresd_print_help(const char *topic, bool falls_back);
 /* Logs the reason with a pointer to --help. */
 void qresd_usage_error(const char *reason);
 
+/* Such a recorder starts despite an exposed secret, and raises an alert. */
+bool qresd_must_keep_recording(const struct qresd_options *options);
+
 #endif

@@ -1,7 +1,7 @@
 /*
  * secret_file.h: small files with keys, tokens or passwords.
  *
- * Module: base/os. Spec: spec/recorder.md, "Secrets". A file is *exposed* if
+ * Module: base/os. Spec: spec/recorder.md 9.3. A file is *exposed* if
  * users can access it who were not given it on purpose.
  */
 #ifndef QRES_HOST_SECRET_FILE_H

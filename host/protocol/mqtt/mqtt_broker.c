@@ -59,10 +59,11 @@ bool mqtt_credentials_parse(struct mqtt_credentials *credentials, size_t size) {
     if (size > MQTT_CREDENTIALS_SIZE_MAX || memchr(text, 0, size) != NULL) {
         return false;
     }
-    while (size != 0 && (text[size - 1] == '\n' || text[size - 1] == '\r')) {
+    text[size] = '\0';
+    while (size != 0 && strchr(" \t\r\n", text[size - 1]) != NULL) {
         size--;
     }
-    text[size] = '\0';
+    text[size + strcspn(text + size, "\r\n")] = '\0'; /* before blank lines */
     text += strncmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0; /* byte order mark */
     end = text + strcspn(text, strchr(text, '\n') != NULL ? "\r\n" : ":");
     credentials->user = text;

@@ -1,7 +1,7 @@
 /*
  * secret_watch.c: refuses or reports the exposed secrets of a recorder.
  *
- * Module: recorder/config. Spec: spec/recorder.md, "Secrets".
+ * Module: recorder/config. Spec: spec/recorder.md 9.3.
  */
 #include "secret_watch.h"
 
@@ -30,7 +30,7 @@ static bool names_secret(const struct setting_key *key) {
             key->offset % REMOTE_OPTION_COUNT == REMOTE_URL);
 }
 
-/* Leaves the first problem in `text`. A directory has a secret for each site. */
+/* Leaves the first problem in `text`. A directory has a secret per site. */
 static void examine_path(const char *path, char text[ADVICE_SIZE]) {
     struct dir_list files;
     const char *name;
@@ -75,6 +75,20 @@ static bool find_exposed(const struct settings *settings,
         }
     }
     return text[0] != '\0';
+}
+
+bool secrets_check_files(const struct settings *settings) {
+    char text[ADVICE_SIZE];
+    bool are_private = true;
+
+    for (const struct setting_key *key = setting_keys; key->name != NULL;
+         key++) {
+        if (names_secret(key) && find_exposed(settings, key, text)) {
+            news("%s: %s", key->name, text);
+            are_private = false;
+        }
+    }
+    return are_private;
 }
 
 bool secrets_read_token(const char *path, char *token, size_t size_max) {
@@ -139,18 +153,11 @@ static bool get_login(const struct settings *settings, size_t index,
     return remote != NULL;
 }
 
-bool secrets_check(const struct settings *settings, char reason[REASON_SIZE]) {
+bool secrets_check_logins(const struct settings *settings,
+                          char reason[REASON_SIZE]) {
     struct clear_login login;
     struct fault fault = {0};
-    char text[ADVICE_SIZE];
 
-    for (const struct setting_key *key = setting_keys; key->name != NULL;
-         key++) {
-        if (names_secret(key) && find_exposed(settings, key, text)) {
-            (void)snprintf(reason, REASON_SIZE, "%s: %s", key->name, text);
-            return false;
-        }
-    }
     for (size_t i = 0; get_login(settings, i, &login); i++) {
         if (clear_login_resolve(&login, &fault) != QRES_OK) {
             (void)snprintf(reason, REASON_SIZE, "%s", fault.reason);

@@ -1,7 +1,7 @@
 /*
  * secret_watch.h: refuses or reports the exposed secrets of a recorder.
  *
- * Module: recorder/config. Spec: spec/recorder.md, "Secrets". It covers `join`,
+ * Module: recorder/config. Spec: spec/recorder.md 9.3. It covers `join`,
  * the files with URLs, and each key that ends in token-file, key-file,
  * secret-file or credentials-file, so their readers accept exposed files.
  */
@@ -13,13 +13,13 @@
 #include "server_url.h"
 #include "settings.h"
 
-/*
- * For a recorder without rows, and for tests of the settings. False if a file
- * is exposed, or credentials would reach a public address in clear text.
- */
-bool secrets_check(const struct settings *settings, char reason[REASON_SIZE]);
+/* Logs the remedy for each key with an exposed file, and then is false. */
+bool secrets_check_files(const struct settings *settings);
+/* False if credentials would reach a public address in clear text. Blocks. */
+bool secrets_check_logins(const struct settings *settings,
+                          char reason[REASON_SIZE]);
 
-/* Reads a token file into [size_max + 1] bytes. False after logging an error. */
+/* Reads a token into [size_max + 1] bytes. False after logging an error. */
 bool secrets_read_token(const char *path, char *token, size_t size_max);
 
 /* Zeroed is idle. */

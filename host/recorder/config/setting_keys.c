@@ -310,7 +310,8 @@ const struct setting_key setting_keys[] = {
      .help = "connect to the MQTT broker at mqtt://HOST[:PORT], or with TLS "
              "at mqtts://HOST[:PORT]",
      .details = "The default port is 1883, or 8883 with TLS. Requires "
-                "`topic`, `mqtt-events` or `receive`."},
+                "`topic`, `mqtt-events` or `receive`. Credentials for a "
+                "public address require TLS or `mqtt+insecure://`."},
     {"topic", "STREAM=PATTERN", TOPIC_STREAM, 5, SOURCE("pattern"),
      .help = "record the MQTT messages that match PATTERN, as in "
              "tele/+device/SENSOR; +NAME becomes a tag and +field the field "
@@ -405,7 +406,9 @@ const struct setting_key setting_keys[] = {
              "http[s]://HOST[:PORT][/PATH], or to qresd through the broker at "
              "mqtt[s]://HOST[:PORT][/TOPIC]; may be repeated, each time "
              "followed by its own settings",
-     .details = "The default path is `/write`, and the default topic `qres`."},
+     .details = "The default path is `/write`, and the default topic `qres`. "
+                "Credentials for a public address require TLS, or "
+                "`+insecure` after the scheme."},
     {"forward-interval", "INTERVAL", TOPIC_FORWARD,
      TARGET("interval", FORWARD_INTERVAL), .help = "send new rows this often",
      .unset =

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base_cli.h"
 #include "recorder_config_private.h"
@@ -217,17 +218,19 @@ static bool is_free_text(const struct setting_key *key) {
             strcmp(key->type, "path") == 0);
 }
 
-/* `words` has a space on both sides of each. Ignores case and quotes. */
+/* `words` are separated by spaces. Ignores case and quotes. */
 static bool is_among(const char *value, const char *words) {
-    char word[12];
+    const char *word = value + strspn(value, "\"'");
+    const size_t size = strcspn(word, "\"'");
 
-    value += strspn(value, "\"'");
-    (void)snprintf(word, sizeof word, " %.*s ", (int)strcspn(value, "\"'"),
-                   value);
-    for (char *at = word; *at != '\0'; at++) {
-        *at = (char)tolower((unsigned char)*at);
+    for (; *words != '\0'; words += strspn(words, " ")) {
+        if (strcspn(words, " ") == size &&
+            strncasecmp(words, word, size) == 0) {
+            return true;
+        }
+        words += strcspn(words, " ");
     }
-    return strstr(words, word) != NULL;
+    return false;
 }
 
 static bool take_value(struct settings_reader *reader, const char *name,
@@ -256,11 +259,11 @@ static bool take_value(struct settings_reader *reader, const char *name,
         warn(reader, "# is part of the value", is_command ? "***" : value,
              "a comment after a value starts with a semicolon");
     }
-    if (is_flag && is_among(value, " no false off 0 ")) {
+    if (is_flag && is_among(value, "no false off 0")) {
         reader->idle_line = 0; /* the section is disabled, not incomplete */
         return true;
     }
-    if (is_flag && *value != '\0' && !is_among(value, " yes true on 1 ")) {
+    if (is_flag && *value != '\0' && !is_among(value, "yes true on 1")) {
         return setting_refuse(reader->reason, "invalid value", value,
                               "expected yes or no");
     }

@@ -1,7 +1,7 @@
 /*
  * state_access.c: closes an existing state directory to other users.
  *
- * Module: replica/backup. Spec: spec/recorder.md, "Secrets".
+ * Module: replica/backup. Spec: spec/recorder.md 9.3.
  */
 #include <stdlib.h>
 #include <sys/stat.h>
