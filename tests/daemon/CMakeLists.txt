@@ -261,6 +261,7 @@ recorder_tests(peers forward_databases forward_fields forward_mqtt
 recorder_test(notification_groups GROUP peers)
 recorder_test(notification_quota GROUP slow)
 recorder_tests(peers statestream unprotected)
+recorder_test(secrets GROUP extended)
 recorder_test(incident_truth GROUP slow)
 long_recorder_test(ntfy recorder test_ntfy.py)
 long_recorder_test(home_assistant mqtt test_home_assistant.py)

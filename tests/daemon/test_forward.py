@@ -389,19 +389,6 @@ def deleted_rows_are_counted_once(node):
     assert north.target()["dropped"] == 600, north.target()
 
 
-def exposed_secret_files_are_reported(node):
-    login = secret_file(node, text="me:hunter2")
-    options = ("--forward", "https://127.0.0.1:1", "--forward-credentials-file", login)
-    options += ("--forward-cert-file", login, "--forward-key-file", login)
-    options += ("--mqtt", "mqtts://127.0.0.1:1", "--mqtt-events", "e")
-    options += ("--mqtt-credentials-file", login)
-    options += ("--mqtt-cert-file", login, "--mqtt-key-file", login)
-    for mode, count in (0o600, 0), (0o640, 4), (0o604, 4):
-        Path(login).chmod(mode)
-        assert node.record("", *options) == 0, node.said
-        assert node.said.count("run chmod 600 on it") == count, node.said
-
-
 def set_credential_acl(path, *extra, group=0, others=0):
     """As systemd's LoadCredential does. An entry is a tag, permissions and an ID."""
     entries = [(1, 4, 0), (2, 4, os.geteuid()), (4, group, 0), (16, 4, 0),
@@ -429,6 +416,7 @@ def an_acl_exposes_a_secret_only_if_it_admits_others(node):
     for extra, rights in (([other_user], {}), ([named_group], {}),
                           ([], {"group": 4}), ([], {"others": 4})):
         set_credential_acl(secret, *extra, **rights)
+        shutil.rmtree(node.state, ignore_errors=True)
         assert node.record("", *options) == 3, (extra, rights, node.said)
         assert node.said.count("other users can access") == 2, node.said
 
@@ -477,7 +465,6 @@ CASES = (
     damaged_segment_is_skipped_and_counted,
     damage_is_not_counted_for_other_months,
     deleted_rows_are_counted_once,
-    exposed_secret_files_are_reported,
     an_acl_exposes_a_secret_only_if_it_admits_others,
     invalid_settings_are_explained_without_secrets,
 )

@@ -188,6 +188,7 @@ def a_lasting_failure_is_reported(site):
 def the_check_sends_one(site):
     service, url = DeadMan(), site.folder / "url"
     url.write_text(service.options[1] + "\n")
+    url.chmod(0o600)
     for service.reply, status, text in (
             ((200, '{"ok":true}'), 0, "/***): delivered"),
             ((200, '{"ok":false,"msg":"s3cret"}'), 3, "copy the URL again"),

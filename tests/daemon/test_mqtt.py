@@ -311,6 +311,7 @@ def credentials_stay_secret(node):
         ["mosquitto_passwd", "-c", "-b", passwords, "me", SECRET], check=True
     )
     login.write_text(f"me:wrong-{SECRET}\n")
+    login.chmod(0o600)
     with Broker(node.folder, f"SECOND\npassword_file {passwords}\n") as broker:
         words = ["--mqtt", f"mqtt://127.0.0.1:{broker.second}", "--topic", "x=a"]
         words += ["--mqtt-credentials-file", str(login), "--http", "0"]

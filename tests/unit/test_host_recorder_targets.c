@@ -24,6 +24,7 @@ static const struct server_case {
     const char *url;  /* or NULL */
     enum starttls starttls;
     const char *error;
+    bool has_clear_login;
 } server_cases[] = {
     {"remote mail requires STARTTLS", MAIL "smtp://b.test",
      .url = "smtp://b.test:587", STARTTLS_REQUIRED},
@@ -33,9 +34,9 @@ static const struct server_case {
     {"a local relay", MAIL "smtp://[::1]", .url = "smtp://[::1]:25"},
     {"clear mail on request", MAIL "smtp+insecure://b.test",
      .url = "smtp://b.test:25"},
-    {"no login in clear text",
+    {"a login in clear text is checked",
      "webhook = http://b.test/s3cret\nwebhook-credentials-file =",
-     .error = "clear text"},
+     .url = "http://b.test:80/s3cret", .has_clear_login = true},
     {"a login in clear text on request",
      "ntfy = http+insecure://b.test/t?auth=x\nntfy-credentials-file =",
      .url = "http://b.test:80/?auth=x"},
@@ -82,6 +83,7 @@ static void settings_select_the_server(void **state) {
         assert_string_equal(reason, "");
         assert_string_equal(server.url, row->url);
         assert_int_equal(server.starttls, row->starttls);
+        assert_int_equal(server.has_clear_login, row->has_clear_login);
     } else {
         assert_non_null(strstr(reason, row->error));
         assert_null(strstr(reason, "s3cret"));
