@@ -24,7 +24,8 @@ These keys also belong in a `[stream NAME]` section. See
     "Stream keys": """\
 These keys belong in a `[stream NAME]` section. Each stream has exactly one source:
 `stdin`, `follow`, `udp`, `post` or `topic`. On the command line, the stream name is
-part of the argument, as in `--stdin cpu` or `--udp hut=5140`.""",
+part of the argument, as in `--stdin cpu` or `--udp hut=5140`. A section whose only
+key is `stdin = no` or `post = no` is ignored.""",
     "Notification keys": "See [Send notifications](../guides/send-notifications.md).",
     "MQTT keys": "See [Record MQTT topics](../guides/mqtt.md).",
     "Forwarding keys": """\

@@ -131,8 +131,8 @@ EVENTS = {
     },
     "Recorder events": {
         "unprotected": "The site is not fully watched: a rule cannot fire, a reload "
-        "was refused, the disk is nearly full, a limit is reached, or a target fails. "
-        "The text has the remedy.",
+        "was refused, the disk is nearly full, a limit is reached, a target fails, or "
+        "a secret is exposed. The text has the remedy.",
         "protected": "That problem has ended.",
         "interrupted": "Recording has resumed after an unplanned gap. The text has "
         "its start and length.",
