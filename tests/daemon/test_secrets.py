@@ -265,7 +265,7 @@ class PublicMock(Mock):
         self.server_port = self.socket.getsockname()[1]
 
 
-def forwarding_continues_in_clear_text_and_reports_it(node):
+def forwarding_keeps_its_rows_until_clear_text_is_accepted(node):
     require_isolation()
     mock, site = PublicMock(), Site(node, "north")
     login = "--forward-credentials-file", secret_file(node, text=SECRET)
@@ -273,9 +273,10 @@ def forwarding_continues_in_clear_text_and_reports_it(node):
     site.start().put(lines(0, 1))
     site.node.shut_down(site.process)
     site.start(*forward(f"http{address}", *login)).put(lines(1, 2))
-    site.wait(sent=2)
+    site.wait(sent=0, problem="http+insecure://")
     node.wait_for(lambda: problems(site.node))
     assert "http+insecure://" in problems(site.node)["clear-text"]
+    assert not mock.requests
     site.node.shut_down(site.process)
     site.start(*forward(f"http+insecure{address}", *login)).put(lines(2, 3))
     node.wait_for(lambda: any("n=2i" in line for line in mock.lines))
@@ -373,7 +374,7 @@ if __name__ == "__main__":
         a_member_with_rows_uses_an_exposed_join_file,
         a_file_of_root_may_be_lent_to_a_group,
         logins_reach_only_private_addresses_in_clear_text,
-        forwarding_continues_in_clear_text_and_reports_it,
+        forwarding_keeps_its_rows_until_clear_text_is_accepted,
         a_notification_never_takes_a_login_to_a_public_address,
         reports_omit_the_arguments_of_exec,
         no_means_no,

@@ -208,6 +208,19 @@ def token_files_share_the_table(node):
     assert named[4:16] not in node.said
 
 
+def exposed_token_file_stops_no_recording(node):
+    secret = "the-token-of-a-file"
+    path = secret_file(node, "token", f"\ufeff{secret} \r")
+    site = TokenSite(node, "--token-file", path)
+    assert site.put(secret, "m v=1").status == 204
+    site.stop()
+    os.chmod(path, 0o644)
+    site = TokenSite(node, "--token-file", path)
+    assert site.put(secret, "m v=2").status == 204
+    (problem,) = site.get(secret, "/api/status")["unprotected"]
+    assert f"chmod 600 {path}" in problem["text"], problem
+
+
 # Quotas
 
 
@@ -359,6 +372,7 @@ CASES = (
     last_revocation_opens_nothing,
     damage_costs_only_its_token,
     token_files_share_the_table,
+    exposed_token_file_stops_no_recording,
     quota_spares_other_writers,
     limited_writer_reaches_only_its_streams,
     limited_gateway_forwards_to_its_database,

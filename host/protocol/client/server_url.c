@@ -10,6 +10,8 @@
 
 #include "fault.h"
 
+#include "protocol_mqtt.h"
+
 static bool has_only_url_bytes(const char *text) {
     while (*text > ' ' && *text <= '~' && *text != '#') {
         text++;
@@ -57,6 +59,14 @@ bool server_url_is_local(const struct server_url *url) {
     }
     return net_address_resolve_one(&url->address, &endpoint) == NULL &&
            net_endpoint_is_loopback(&endpoint);
+}
+
+struct clear_login clear_login_of(const char *scheme,
+                                  struct mqtt_broker server) {
+    bool is_clear = server.credentials_file != NULL && !server.url.is_secure &&
+                    !server.url.accepts_clear_text;
+
+    return (struct clear_login){is_clear ? scheme : NULL, server.url.address};
 }
 
 int clear_login_check(const struct clear_login *login,

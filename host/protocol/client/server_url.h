@@ -40,6 +40,10 @@ struct clear_login {
     struct net_address address;
 };
 
+struct mqtt_broker;
+struct clear_login clear_login_of(const char *scheme,
+                                  struct mqtt_broker server);
+
 /*
  * Returns 0 if all endpoints that the address resolved to are private, or else
  * QRES_E_ARG with the remedy.

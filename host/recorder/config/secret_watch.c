@@ -114,14 +114,6 @@ bool secrets_read_token(const char *path, char *token, size_t size_max) {
 
 /* ---- servers ------------------------------------------------------------ */
 
-static struct clear_login login_of(const char *scheme,
-                                   struct mqtt_broker server) {
-    bool is_clear = server.credentials_file != NULL && !server.url.is_secure &&
-                    !server.url.accepts_clear_text;
-
-    return (struct clear_login){is_clear ? scheme : NULL, server.url.address};
-}
-
 /* The broker, the forwarding targets, then the remotes. False at the end. */
 static bool get_login(const struct settings *settings, size_t index,
                       struct clear_login *login) {
@@ -132,15 +124,12 @@ static bool get_login(const struct settings *settings, size_t index,
     *login = (struct clear_login){.scheme = NULL};
     if (index == 0) {
         if (settings->mqtt.url != NULL) {
-            *login = login_of("mqtt", settings_mqtt_broker(settings));
+            *login = clear_login_of("mqtt", settings_mqtt_broker(settings));
         }
         return true;
     }
     if (--index < settings->forward.count) {
-        const struct forward_target *target = &settings->forward.targets[index];
-
-        *login = login_of(forward_target_url(target).is_mqtt ? "mqtt" : "http",
-                          forward_target_server(target));
+        *login = forward_target_login(&settings->forward.targets[index]);
         return true;
     }
     for (; index > settings->forward.count && remote != NULL; index--) {

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 
 #include "file_wal.h"
+#include "server_url.h"
 #include "wall_clock.h"
 
 #define ROW_COUNT_MAX    5000 /* the batch size that InfluxDB recommends */
@@ -220,9 +221,25 @@ static bool is_to_recorder(const struct forward_delivery *delivery) {
     return delivery->report.kind == FORWARD_TO_QRESD;
 }
 
+/* The rows can wait, so credentials never go to the internet in clear text. */
+static bool may_log_in(struct forward_delivery *delivery) {
+    const struct clear_login login =
+        forward_target_login(delivery->config->target);
+    struct fault fault = {0};
+
+    if (clear_login_resolve(&login, &fault) != QRES_OK) {
+        forward_answer_set(&delivery->answer, OUTCOME_FAILED, "%s",
+                           fault.reason);
+    }
+    return fault.result == QRES_OK;
+}
+
 bool forward_delivery_greet(struct forward_delivery *delivery) {
     if (delivery->is_greeted) {
         return true;
+    }
+    if (!may_log_in(delivery)) {
+        return false;
     }
     delivery->receiver_site[0] = '\0';
     delivery->keeps_readings = false;

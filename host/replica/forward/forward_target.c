@@ -127,3 +127,8 @@ struct mqtt_broker forward_target_server(const struct forward_target *target) {
                                 .cert_file = target->options[FORWARD_CERT_FILE],
                                 .key_file = target->options[FORWARD_KEY_FILE]};
 }
+
+struct clear_login forward_target_login(const struct forward_target *target) {
+    return clear_login_of(forward_target_url(target).is_mqtt ? "mqtt" : "http",
+                          forward_target_server(target));
+}

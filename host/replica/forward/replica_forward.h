@@ -110,6 +110,8 @@ struct forward_url forward_target_url(const struct forward_target *target);
 enum forward_kind forward_target_kind(const struct forward_target *target);
 /* Its server and files, for either protocol. It points into the target. */
 struct mqtt_broker forward_target_server(const struct forward_target *target);
+/* See server_url.h. */
+struct clear_login forward_target_login(const struct forward_target *target);
 
 /* ==== Forward message (forward_message.c) ================================= */
 
