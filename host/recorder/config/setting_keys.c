@@ -175,7 +175,8 @@ const struct setting_key setting_keys[] = {
              "loopback address",
      .details = "See [HTTP API](http-api.md)."},
     {"token-file", "FILE", TOPIC_HTTP, 2, TEXT("path"), OF(token_file),
-     .help = "require a token in every HTTP request, and give the one in FILE full access; see also `qres token`",
+     .help = "require a token in every HTTP request, and give the one in "
+             "FILE full access; see also `qres token`",
      .details = "It has 16 or more printable ASCII characters without spaces. "
                 "Only its owner may have access to the file."},
     {"read-token-file", "FILE", TOPIC_HTTP, 3, TEXT("path"),

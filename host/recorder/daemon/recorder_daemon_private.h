@@ -374,7 +374,7 @@ bool web_require_stream(const struct web_call *call, const char *typed);
 bool web_covers_alert(const struct web_call *call, const struct alert *alert);
 /* The size of the start of an alert's or event's text that a scope permits. */
 size_t web_measure_own_text(const char *text);
-/* As status_writes(), but the reason tells the caller no more than it may know. */
+/* As status_writes(), but only a reader without limits gets the reason. */
 bool web_can_write(const struct web_call *call, char reason[STATUS_REASON]);
 /* Whether a text contains one of the tokens, even a truncated one. */
 bool web_has_token(const struct web *web, const char *text);

@@ -114,8 +114,8 @@ static bool is_restricted(const struct token *token) {
 }
 
 /*
- * Announces the receiver; true if this write is a request for it. A batch has no
- * database and is stored whole, so restricted tokens must send line protocol.
+ * Announces the receiver; true if this write is a request for it. A batch has
+ * no database and is stored whole, so restricted tokens send line protocol.
  */
 static bool web_forward_take(const struct web_call *call) {
     static const char problem[] =

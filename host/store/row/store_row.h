@@ -364,8 +364,8 @@ struct series_budget {
     uint32_t count;
     uint32_t max;
     /*
-     * The quota of the writer whose rows are being added; or NULL. It is charged
-     * for a new series until a sweep removes that, and must exist as long.
+     * The quota of the writer whose rows are being added; or NULL. It is
+     * charged for a new series until a sweep removes that, and must outlast it.
      */
     struct series_budget *writer;
     bool has_refused; /* a writer's; whoever reports that clears it */
