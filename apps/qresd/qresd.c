@@ -65,9 +65,23 @@ static bool reserve_next_state(const struct recorder *recorder,
     return is_reserved;
 }
 
+/* A test runs outside the service, where its token files do not exist. */
+static bool accept_token_files(const struct qresd_options *options) {
+    struct token_files files;
+    struct fault fault = {0};
+
+    if (options->settings->http != NULL && !options->test &&
+        !options->check_notifications && !options->tend &&
+        secrets_read_tokens(options->settings, &files, &fault) != QRES_OK) {
+        news("%s", fault.reason);
+    }
+    return fault.result == QRES_OK;
+}
+
 static bool accept_secret_files(const struct qresd_options *options) {
     return qresd_must_keep_recording(options) ||
-           secrets_check_files(options->settings);
+           (secrets_check_files(options->settings) &&
+            accept_token_files(options));
 }
 
 static bool read_settings(const struct recorder *recorder,

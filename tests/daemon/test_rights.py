@@ -271,6 +271,31 @@ def limited_tokens_see_their_own_streams(node):
             assert response.status == 404, action
 
 
+def copies_take_no_configured_stream(node):
+    log = node.folder / "app.log"
+    log.write_text("zz is no row\n" * 5)
+    site = TokenSite(node, "--follow", f"app={log}", "--post", "oven")
+    token = create(node, "plant", "full", *SCOPES["database"])
+    assert site.put(token, "pump v=7").status == 204
+    text = "GET /api/v1/streams/app.text/samples"
+    node.wait_for(lambda: "zz" in site.call(None, text).text)
+    post = "POST /api/v1/streams/oven/samples"
+    for copier in token, None:
+        for name in "app", "oven":
+            site.query(copier, f"SELECT v INTO {name} FROM pump")
+        assert site.call(token, text).status == 403
+        headers = {"Content-Type": "application/json"}
+        assert site.call(token, post, '{"v":1}', **headers).status == 403
+
+
+def escaped_names_stay_apart(node):
+    site = TokenSite(node)
+    token = create(node, "reader", "read", "--stream", "my m")
+    assert site.put(None, "my%20m zzfield=1", "").status == 204
+    for name in "my%20m", "my%2520m", "my%20m.hours":
+        assert "zz" not in site.call(token, f"GET /api/v1/streams/{name}/samples").text
+
+
 def events_reach_only_their_scope(node):
     site = open_site(node)
     tokens = [create(node, scope, "read", *SCOPES[scope]) for scope in SCOPES]
@@ -300,6 +325,8 @@ CASES = (
     every_statement_has_its_rights,
     limited_tokens_cannot_tell_what_exists,
     limited_tokens_see_their_own_streams,
+    copies_take_no_configured_stream,
+    escaped_names_stay_apart,
     events_reach_only_their_scope,
 )
 

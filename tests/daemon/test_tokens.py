@@ -53,6 +53,7 @@ def only_the_hash_is_stored(node):
     stored = (node.state / "tokens").read_text()
     assert hashlib.sha256(token.encode()).hexdigest() in stored
     assert token[4:16] not in stored and node.state.stat().st_mode & 0o777 == 0o700
+    assert (node.state / "tokens").stat().st_mode & 0o007 == 0
     rights = listed(node)["anna@north"]
     assert abs(rights.pop("created_ms") / 1000 - time.time()) < HANG_LIMIT_S
     assert rights == {
@@ -221,7 +222,56 @@ def exposed_token_file_stops_no_recording(node):
     assert f"chmod 600 {path}" in problem["text"], problem
 
 
+def invalid_token_file_stops_no_recording(node):
+    full, add = "the-token-of-a-file", "the-token-of-a-device"
+    options = (
+        *("--token-file", secret_file(node, "full", full)),
+        *("--write-token-file", secret_file(node, "add", add)),
+    )
+    reader = create(node, "reader", "read")
+    TokenSite(node, *options).stop()
+    for text, reason in ("", "invalid token"), (add, "the same as"):
+        secret_file(node, "full", text)
+        site = TokenSite(node, *options)
+        assert site.put(add, "m v=1").status == 204
+        assert site.get(add, "/api/v1/token")["role"] == "write"
+        assert {site.put(each, "m v=1").status for each in (full, None, " ")} == {401}
+        (problem,) = site.get(reader, "/api/status")["unprotected"]
+        assert reason in problem["text"], problem
+        site.stop()
+
+
+def repair_leaves_a_file_to_start_with(node):
+    token = create(node, "a", "full")
+    TokenSite(node).stop()
+    (node.state / "tokens").write_bytes(bytes(range(256)))
+    done = run_program("qres", "check", "--state", node.state, "--repair")
+    assert done.returncode == 0 and "qres token list" in done.stdout, done
+    assert listed(node) == {}
+    site = TokenSite(node, "--token-always", "yes")
+    assert site.put(token, "m v=1").status == 401
+    listener = Listener(site, **login(create(node, "a", "read")))
+    (node.state / "tokens").unlink()
+    assert is_reset(listener.socket)
+
+
 # Quotas
+
+
+def wide_rows_at_the_quota_create_no_streams(node):
+    site = TokenSite(node, "--max-streams", "5")
+    token = create(node, "north", "write", "--max-series", "2")
+    text = "".join(f"m{i} a=1,b=2,c=3\n" for i in range(9))
+    assert "dropped=9" in site.put(token, text).text
+    assert site.get(None, "/api/v1/streams")["streams"] == []
+
+
+def refused_rows_end_no_alert_of_a_shared_stream(node):
+    site = TokenSite(node, "--max-streams", "2", "--rule", "warm: freezer:t > -15")
+    token = create(node, "north", "write", "--database", "plant")
+    assert site.put(None, "freezer t=5", "").status == 204
+    assert "dropped=1" in site.put(token, "other v=1\nfreezer t=-30").text
+    assert site.get(None, "/api/v1/alerts")["rules"][0]["state"] == "firing"
 
 
 def quota_spares_other_writers(node):
@@ -373,6 +423,10 @@ CASES = (
     damage_costs_only_its_token,
     token_files_share_the_table,
     exposed_token_file_stops_no_recording,
+    invalid_token_file_stops_no_recording,
+    repair_leaves_a_file_to_start_with,
+    wide_rows_at_the_quota_create_no_streams,
+    refused_rows_end_no_alert_of_a_shared_stream,
     quota_spares_other_writers,
     limited_writer_reaches_only_its_streams,
     limited_gateway_forwards_to_its_database,

@@ -3,7 +3,9 @@
  *
  * Program: qres.
  */
+#include <errno.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base_json.h"
@@ -11,6 +13,7 @@
 #include "options.h"
 #include "replica_backup.h"
 #include "row_delivery.h"
+#include "state_file.h"
 #include "token_table.h"
 #include "wall_clock.h"
 
@@ -146,20 +149,41 @@ static enum exit_code build_scope(const struct options *options,
     return EXIT_CODE_DONE;
 }
 
+/* Below a user's directory, it is for that user's recorder, even with sudo. */
+static int create_state(const char *state, struct fault *fault) {
+    struct stat parent;
+
+    if (access(state, F_OK) != 0 && errno == ENOENT &&
+        state_folder_create(state, fault) == QRES_OK && geteuid() == 0 &&
+        stat(STATE_PATH("%s/..", state), &parent) == 0) {
+        (void)!lchown(state, parent.st_uid, parent.st_gid);
+    }
+    return fault->result;
+}
+
+static int require_access(const char *state, int mode, struct fault *fault) {
+    if (access(state, mode) == 0) {
+        return QRES_OK;
+    }
+    return fault_set(fault, QRES_E_IO, "%s; %s", strerror(errno),
+                     errno == EACCES
+                         ? "run the command with sudo"
+                         : "select the recorder's directory with --state");
+}
+
 static int run_token_action(const struct options *options, char *state,
                             struct token *token, struct fault *fault) {
     const char *action = options->operands[0];
 
     if (strcmp(action, "create") == 0) {
-        RETURN_IF_ERROR(state_folder_create(state, fault));
-    }
-    RETURN_IF_ERROR(state_folder_check_access(state, fault));
-    if (access(state, X_OK) != 0) {
-        return fault_system(fault, "cannot open the state directory");
+        RETURN_IF_ERROR(create_state(state, fault));
     }
     if (strcmp(action, "list") == 0) {
+        RETURN_IF_ERROR(require_access(state, X_OK, fault));
         return list_tokens(state, options->json, fault);
     }
+    RETURN_IF_ERROR(require_access(state, W_OK | X_OK, fault));
+    (void)umask(umask(0) | S_IRWXO);
     RETURN_IF_ERROR(backup_forbid_change(state, fault));
     RETURN_IF_ERROR(directory_owner_adopt(state, fault));
     RETURN_IF_ERROR(strcmp(action, "create") == 0

@@ -8,6 +8,7 @@
 #include <errno.h>
 
 #include "row_delivery.h"
+#include "scope.h"
 #include "space_reserve.h"
 
 static void run_select(struct iql_query *query, struct iql_statement *statement,
@@ -155,6 +156,8 @@ static void prepare_changes(struct iql_query *query,
 /* Some writers send CREATE DATABASE before each batch, which needs no rows. */
 static bool await_acknowledged(struct iql_query *query,
                                const struct iql_statement *first) {
+    bool may_name_stream =
+        !query->request->only_adds && !scope_is_limited(query->request->scope);
     struct fault fault = {0};
 
     if (first != NULL && iql_is_ok(query) &&
@@ -163,7 +166,7 @@ static bool await_acknowledged(struct iql_query *query,
         iql_warn(query,
                  "the query does not cover acknowledged rows that are still "
                  "waiting for the disk: %s",
-                 fault.reason);
+                 may_name_stream ? fault.reason : "the log has the reason");
     }
     return fault.result == QRES_OK;
 }

@@ -228,10 +228,15 @@ static int put_into_row(struct row_sink *sink, int64_t time_ns,
     into->last_builder = into->builder;
     into->builder = spare;
     if (into->row_count++ == 0) {
+        /* A plain name that seems free may be that of a configured stream. */
+        const struct write_target target = {
+            statement->target->database, statement->target->policy,
+            into->measurement,
+            .may_reserve =
+                !scope_limits(query->request->scope, SCOPE_DATABASE)};
+
         RETURN_IF_ERROR(database_stream_for_write(
-            into->delivery.state, statement->target->database,
-            statement->target->policy, into->measurement, into->delivery.stream,
-            fault));
+            into->delivery.state, target, into->delivery.stream, fault));
         RETURN_IF_ERROR(mark_summaries(into, fault));
     }
     return QRES_OK;

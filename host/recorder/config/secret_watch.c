@@ -91,25 +91,55 @@ bool secrets_check_files(const struct settings *settings) {
     return are_private;
 }
 
-bool secrets_read_token(const char *path, char *token, size_t size_max) {
+static void read_token(const char *path, char token[TOKEN_SIZE_MAX + 1],
+                       struct fault *fault) {
     size_t size = 0;
     int result =
-        secret_file_read_watched(path, (uint8_t *)token, size_max, &size);
+        secret_file_read_watched(path, (uint8_t *)token, TOKEN_SIZE_MAX, &size);
 
     if (result == QRES_E_DATA) {
-        news("%s: the token file is longer than %zu bytes; it must contain "
-             "only the token",
-             path, size_max);
+        (void)fault_set(fault, result,
+                        "%s: the token file is longer than %d bytes; it must "
+                        "contain only the token",
+                        path, TOKEN_SIZE_MAX);
     } else if (result != QRES_OK) {
-        news("%s: %s", path, strerror(errno));
+        (void)fault_set(fault, result, "%s: %s", path, strerror(errno));
     } else if (secret_token_extract(token, size) < TOKEN_SIZE_MIN) {
-        news("%s: invalid token: expected at least 16 printable ASCII "
-             "characters without spaces",
-             path);
+        (void)fault_set(fault, QRES_E_DATA,
+                        "%s: invalid token: expected at least 16 printable "
+                        "ASCII characters without spaces",
+                        path);
     } else {
-        return true;
+        return;
     }
-    return false;
+    token[0] = '\0';
+}
+
+int secrets_read_tokens(const struct settings *settings,
+                        struct token_files *files, struct fault *fault) {
+    const char *const paths[TOKEN_FILE_COUNT] = {settings->token_file,
+                                                 settings->read_token_file,
+                                                 settings->write_token_file};
+
+    for (size_t i = 0; i < TOKEN_FILE_COUNT; i++) {
+        char *token = files->tokens[i];
+
+        token[0] = '\0';
+        if (paths[i] != NULL) {
+            read_token(paths[i], token, fault);
+        }
+        /* Its holders must not gain the rights of the earlier file. */
+        for (size_t k = 0; k < i && token[0] != '\0'; k++) {
+            if (strcmp(files->tokens[k], token) == 0) {
+                files->tokens[k][0] = '\0';
+                (void)fault_set(fault, QRES_E_DATA,
+                                "%s: the token is the same as that in %s; use "
+                                "a different one",
+                                paths[i], paths[k]);
+            }
+        }
+    }
+    return fault->result;
 }
 
 /* ---- servers ------------------------------------------------------------ */

@@ -19,8 +19,17 @@ bool secrets_check_files(const struct settings *settings);
 bool secrets_check_logins(const struct settings *settings,
                           char reason[REASON_SIZE]);
 
-/* Reads a token into [size_max + 1] bytes. False after logging an error. */
-bool secrets_read_token(const char *path, char *token, size_t size_max);
+#define TOKEN_FILE_COUNT 3
+#define TOKEN_SIZE_MAX   256
+
+/* Those of token-file, read-token-file and write-token-file; or "". */
+struct token_files {
+    char tokens[TOKEN_FILE_COUNT][TOKEN_SIZE_MAX + 1];
+};
+
+/* Returns 0 or the first error. The valid tokens are read in either case. */
+int secrets_read_tokens(const struct settings *settings,
+                        struct token_files *files, struct fault *fault);
 
 /* Zeroed is idle. */
 struct secret_watch {

@@ -335,6 +335,9 @@ static void tick_process(struct recorder *recorder) {
     heap_release();
     log_output_tick();
     process_load_tick(&recorder->status.load);
+    if (!recorder->is_ending) {
+        web_check_tokens(recorder->web);
+    }
 }
 
 static void is_second(uv_timer_t *timer) {

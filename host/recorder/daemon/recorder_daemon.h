@@ -117,6 +117,8 @@ struct web_config {
 bool web_check_tls(const struct settings *settings);
 /* False: it cannot be, which is said. */
 bool web_open(struct web **web, const struct web_config *config);
+/* Applies any change of the named tokens. Accepts NULL. */
+void web_check_tokens(struct web *web);
 /* The program starts again: who asks from now on waits for that. */
 void web_hand_on(struct web *web);
 /* Closes its handles; NULL: nothing. */

@@ -244,9 +244,6 @@ void uplink_status_write_metrics(const struct source_set *set, FILE *out);
 
 /* What the pages of the recorder share. */
 
-#define TOKEN_MOST       256
-#define TOKEN_FILE_COUNT 3
-
 /* The holder of a token, or local users without one. */
 struct web_caller {
     struct http_caller http; /* first, so that the pointers convert */
@@ -263,7 +260,7 @@ struct web_callers {
     struct web_caller *first;
     struct http_caller revoked; /* stands for all unknown named tokens */
     uint64_t version;           /* of the file of named tokens */
-    char secrets[TOKEN_FILE_COUNT][TOKEN_MOST + 1]; /* to hide them; or "" */
+    struct token_files files;   /* to hide them in the log */
 };
 
 /* What a route requires. A route without one is for the full role alone. */

@@ -84,13 +84,22 @@ bool web_covers(const struct web_call *call, const char *stream) {
                             call->web->config.status->state, stream);
 }
 
-bool web_require_stream(const struct web_call *call, const char *typed) {
+/* The query process resolves the stored name once more. */
+static bool resolves_within_scope(const struct web_call *call,
+                                  const char *typed) {
+    const char *state = call->web->config.status->state;
     char stream[STREAM_NAME_SIZE];
+    char again[STREAM_NAME_SIZE];
 
+    return database_resolve_stream(state, typed, stream) &&
+           web_covers(call, stream) &&
+           database_resolve_stream(state, stream, again) &&
+           web_covers(call, again);
+}
+
+bool web_require_stream(const struct web_call *call, const char *typed) {
     if (scope_is_limited(call->caller->token.scope) &&
-        !(database_resolve_stream(call->web->config.status->state, typed,
-                                  stream) &&
-          web_covers(call, stream))) {
+        !resolves_within_scope(call, typed)) {
         http_refuse(call->exchange, 403, "scope", SCOPE_REFUSAL);
         return false;
     }
@@ -122,7 +131,7 @@ static size_t measure_token(const struct web *web, const char *text) {
         longest += strspn(text + longest, "0123456789abcdef");
     }
     for (size_t i = 0; i < TOKEN_FILE_COUNT; i++) {
-        const char *secret = web->callers.secrets[i];
+        const char *secret = web->callers.files.tokens[i];
         size_t size = 0;
 
         while (text[size] != '\0' && text[size] == secret[size]) {

@@ -42,6 +42,17 @@ static struct web_caller *find_hash(const struct web *web, const char *hash) {
     return each;
 }
 
+static void report_tokens(const struct web *web, const char *cause,
+                          const struct fault *fault) {
+    if (fault->result != QRES_OK) {
+        unprotected_raise(web->config.hook, cause, "Tokens cannot be read",
+                          "%s", fault->reason);
+    } else {
+        unprotected_end(web->config.hook, cause, "The tokens are readable",
+                        "%s: the tokens were read", cause);
+    }
+}
+
 /* ---- named tokens ------------------------------------------------------- */
 
 static bool has_token(const struct token_table *table,
@@ -93,12 +104,14 @@ void web_callers_refresh(void *context) {
         web->callers.version = version;
     }
     ARRAY_FREE(&table);
-    if (fault.result != QRES_OK) {
-        unprotected_raise(web->config.hook, "tokens",
-                          "The tokens cannot be read", "%s", fault.reason);
-    } else {
-        unprotected_end(web->config.hook, "tokens", "The tokens are readable",
-                        "the file `tokens` is intact again");
+    report_tokens(web, "tokens", &fault);
+}
+
+/* The notice of a command can fail, and a restored file comes without one. */
+void web_check_tokens(struct web *web) {
+    if (web != NULL && web->server != NULL &&
+        read_table_version(web) != web->callers.version) {
+        web_callers_refresh(web);
     }
 }
 
@@ -112,9 +125,8 @@ static struct http_caller *find_caller(void *context, const char *secret) {
     struct web_caller *caller;
     char hash[TOKEN_HASH_SIZE];
 
-    /* The notice of the command may not have arrived. */
-    if (is_named && read_table_version(web) != web->callers.version) {
-        web_callers_refresh(web);
+    if (is_named) {
+        web_check_tokens(web);
     }
     token_hash(secret, hash);
     caller = find_hash(web, hash);
@@ -126,25 +138,30 @@ static struct http_caller *find_caller(void *context, const char *secret) {
 
 /* ---- token files and local users ---------------------------------------- */
 
-static bool add_token_file(struct web *web, struct token token,
-                           const char *path, char secret[TOKEN_MOST + 1]) {
-    const struct web_caller *twin;
+/* A new recorder has refused invalid files. This one has rows to record. */
+static bool add_token_files(struct web *web) {
+    static const struct {
+        const char *name;
+        enum token_role role;
+    } files[TOKEN_FILE_COUNT] = {{"token-file", ROLE_FULL},
+                                 {"read-token-file", ROLE_READ},
+                                 {"write-token-file", ROLE_WRITE}};
+    struct fault fault = {0};
 
-    if (path == NULL) {
-        return true;
+    (void)secrets_read_tokens(web->config.settings, &web->callers.files,
+                              &fault);
+    report_tokens(web, "token-file", &fault);
+    for (size_t i = 0; i < TOKEN_FILE_COUNT; i++) {
+        const char *secret = web->callers.files.tokens[i];
+        struct token token = {.role = files[i].role};
+
+        (void)snprintf(token.name, sizeof token.name, "%s", files[i].name);
+        token_hash(secret, token.hash);
+        if (secret[0] != '\0' && add_caller(web, &token) == NULL) {
+            return false;
+        }
     }
-    if (!secrets_read_token(path, secret, TOKEN_MOST)) {
-        return false;
-    }
-    token_hash(secret, token.hash);
-    twin = find_hash(web, token.hash);
-    if (twin != NULL) {
-        news("%s: the token of %s is the same as that of %s; use a different "
-             "one",
-             path, token.name, twin->token.name);
-        return false;
-    }
-    return add_caller(web, &token) != NULL;
+    return true;
 }
 
 static bool add_local_users(struct web *web, struct http_config *config) {
@@ -165,23 +182,14 @@ static bool add_local_users(struct web *web, struct http_config *config) {
 bool web_callers_open(struct web *web, bool is_loopback,
                       struct http_config *config) {
     const struct settings *settings = web->config.settings;
-    char(*secrets)[TOKEN_MOST + 1] = web->callers.secrets;
+    bool requires_token =
+        settings->token_file != NULL || settings->token_always || !is_loopback;
 
     config->find_caller = find_caller;
     web->callers.revoked.is_revoked = true;
     web_callers_refresh(web);
-    if (settings->token_file == NULL && is_loopback &&
-        !settings->token_always) {
-        return add_local_users(web, config);
-    }
-    return add_token_file(web, (struct token){"token-file", .role = ROLE_FULL},
-                          settings->token_file, secrets[0]) &&
-           add_token_file(web,
-                          (struct token){"read-token-file", .role = ROLE_READ},
-                          settings->read_token_file, secrets[1]) &&
-           add_token_file(
-               web, (struct token){"write-token-file", .role = ROLE_WRITE},
-               settings->write_token_file, secrets[2]);
+    return add_token_files(web) &&
+           (requires_token || add_local_users(web, config));
 }
 
 void web_callers_free(struct web *web) {

@@ -693,11 +693,16 @@ void web_ingest_close(struct web *web) {
 /* ---- posts to a named stream -------------------------------------------- */
 
 /* NULL: the request is refused, and has its answer. */
-static struct source *find_source(struct web *web, const char *name,
-                                  struct http_exchange *exchange) {
-    struct source *source = source_set_find(web->config.status->set, name);
+static struct source *find_source(const struct web_call *call) {
+    struct source *source =
+        source_set_find(call->web->config.status->set, call->name);
+    struct http_exchange *exchange = call->exchange;
 
-    if (source == NULL) {
+    if (source != NULL && source->type->post != NULL &&
+        !scope_has_database(call->caller->token.scope, "")) {
+        /* Its first row makes it shared, even if a database has the name. */
+        http_refuse(exchange, 403, "scope", SCOPE_REFUSAL);
+    } else if (source == NULL) {
         http_refuse(exchange, 404, "stream",
                     "no such stream; GET /api/v1/streams lists them");
     } else if (source->type->post == NULL || source->part != NULL ||
@@ -756,7 +761,7 @@ static int post_rows(struct web_write *write, struct source *source,
 }
 
 void web_post(const struct web_call *call) {
-    struct source *source = find_source(call->web, call->name, call->exchange);
+    struct source *source = find_source(call);
     const struct qres_cell body = {call->request->body,
                                    call->request->body_size};
     struct fault fault = {0};

@@ -170,6 +170,7 @@ int measurement_input_put(struct measurement_input *input,
         *memo = (struct row_memo){.writer = input->writer};
     }
     if (memo->stream == NULL || input->set->is_closed) {
+        input->set->row_width = (uint32_t)row->field_count;
         memo->stream = source_set_stream(input->set, input->origin,
                                          input->writer, measurement, fault);
     }

@@ -217,6 +217,7 @@ struct source_set {
     /* The stream, if max-streams made the last source_set_stream() fail. */
     char refused[STREAM_NAME_SIZE];
     struct series_budget budget;
+    uint32_t row_width;      /* the series that a new stream would start with */
     struct name_table names; /* of the streams, numbered like the sources */
     struct stream_locator locator;
     int64_t swept_s;

@@ -299,6 +299,8 @@ static void note_refusal(struct source_set *set, const char *name) {
     struct stream_owner owner;
 
     if (strchr(name, '@') != NULL && !series_store_exists(state, name) &&
+        source_set_find(set, plain) == NULL &&
+        !series_store_exists(state, plain) &&
         stream_owner_read(state, plain, &owner, &(struct fault){0}) ==
             QRES_OK &&
         owner.database[0] == '\0') {
@@ -315,7 +317,7 @@ static void note_refusal(struct source_set *set, const char *name) {
 /* A writer at its quota must not use up the streams of the others. */
 static bool has_stream_room(const struct source_set *set) {
     return source_set_measurement_count(set) < set->settings->max_streams &&
-           !series_budget_lacks(set->budget.writer, 1);
+           !series_budget_lacks(set->budget.writer, set->row_width);
 }
 
 /* The limits are for new streams. Stored ones get in whoever writes first. */
@@ -341,7 +343,7 @@ static struct stream *activate_stream(struct source_set *set,
         return NULL;
     }
     if (!admits_stream(set, source, name)) {
-        if (series_budget_lacks(set->budget.writer, 1)) {
+        if (series_budget_lacks(set->budget.writer, set->row_width)) {
             (void)series_budget_refuse(set->budget.writer, fault);
             return NULL;
         }

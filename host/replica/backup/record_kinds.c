@@ -68,6 +68,17 @@ static int salvage_queue(struct qres_cell bytes, struct qres_buffer *intact) {
     return salvage_lines(bytes, verify_queue_line, intact);
 }
 
+/* An empty table stays, because some settings require the file to start. */
+static int salvage_tokens(struct qres_cell bytes, struct qres_buffer *intact) {
+    static const char header[] = "7f8b9e43 qres tokens 1\n";
+    int result = salvage_lines(bytes, verify_queue_line, intact);
+
+    if (intact->size == 0) {
+        RETURN_IF_ERROR(qres_buffer_put(intact, header, strlen(header)));
+    }
+    return result;
+}
+
 /* Moves the header to `intact`. Another version yields QRES_E_VERSION. */
 static int salvage_header(struct qres_cell *bytes, const char *header,
                           struct qres_buffer *intact) {
@@ -196,6 +207,10 @@ static int repair_receipts_file(struct examined_file *file,
     return repair_records(file, "receipts.lock", fault);
 }
 
+static int repair_tokens_file(struct examined_file *file, struct fault *fault) {
+    return repair_records(file, "tokens.lock", fault);
+}
+
 static int repair_in_locked_directory(struct examined_file *file,
                                       struct fault *fault) {
     return repair_records(file, "lock", fault);
@@ -211,6 +226,11 @@ const struct file_kind queue_file_kind = {
     .salvage = salvage_queue,
     .outcome = "kept its intact records; the notification of a damaged one "
                "may be lost or repeated"};
+const struct file_kind tokens_file_kind = {
+    verify_records, repair_tokens_file, .accepts = has_intact_records,
+    .salvage = salvage_tokens,
+    .outcome = "kept its intact tokens; create those that `qres token list` "
+               "lacks again"};
 const struct file_kind cursor_file_kind = {
     verify_records, repair_in_locked_directory, .accepts = has_intact_records,
     .salvage = salvage_cursor,

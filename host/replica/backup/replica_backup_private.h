@@ -286,6 +286,7 @@ extern const struct file_kind summed_file_kind; /* ends with its CRC-32C */
 extern const struct file_kind updates_file_kind;
 extern const struct file_kind points_file_kind; /* line protocol, or empty */
 extern const struct file_kind queue_file_kind;
+extern const struct file_kind tokens_file_kind;
 extern const struct file_kind cursor_file_kind;
 extern const struct file_kind receipts_file_kind;
 extern const struct file_kind uplinks_file_kind;

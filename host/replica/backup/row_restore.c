@@ -287,8 +287,10 @@ static int find_restore_target(struct stream_restore *work) {
     }
     (void)stream_name_measurement(work->stream, measurement);
     RETURN_IF_ERROR(database_stream_for_write(
-        work->all->state, work->owner.database, work->owner.policy,
-        qres_cell_of(measurement), work->target, work->fault));
+        work->all->state,
+        (struct write_target){work->owner.database, work->owner.policy,
+                              qres_cell_of(measurement), true},
+        work->target, work->fault));
     /* No further rows may turn into rollups until the stream is restored. */
     work->rollup_lock = rollup_lock(
         STATE_PATH(ROLLUP_DIRECTORY, work->all->state, work->target), true);

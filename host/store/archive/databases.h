@@ -145,9 +145,16 @@ int stream_owner_sync(const char *state, const char *stream,
 /* Durably makes a stream with a plain name shared. */
 int stream_owner_release(const char *state, const char *stream,
                          struct fault *fault);
+
+struct write_target {
+    const char *database;
+    const char *policy;
+    struct qres_cell measurement;
+    bool may_reserve;
+};
+
 /* All steps from database_begin_write() to stream_owner_sync(). */
-int database_stream_for_write(const char *state, const char *database,
-                              const char *policy, struct qres_cell measurement,
+int database_stream_for_write(const char *state, struct write_target target,
                               char stream[STREAM_NAME_SIZE],
                               struct fault *fault);
 

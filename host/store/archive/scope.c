@@ -82,7 +82,9 @@ bool scope_has_stream(const char *scope, const char *state,
     if (!scope_has_measurement(scope, measurement)) {
         return false;
     }
-    if (scope_limits(scope, SCOPE_DATABASE)) {
+    /* Only configured streams have unparsed lines, and those are shared. */
+    if (scope_limits(scope, SCOPE_DATABASE) &&
+        strcmp(stream + strlen(base), ".text") != 0) {
         (void)stream_owner_read(state, base, &owner, &(struct fault){0});
     }
     return scope_has_database(scope, owner.database);

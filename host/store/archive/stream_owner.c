@@ -264,8 +264,7 @@ int stream_owner_route(struct stream_locator *locator,
     return stream_case_locate(locator, stream, fault);
 }
 
-int database_stream_for_write(const char *state, const char *database,
-                              const char *policy, struct qres_cell measurement,
+int database_stream_for_write(const char *state, struct write_target target,
                               char stream[STREAM_NAME_SIZE],
                               struct fault *fault) {
     struct database_catalog catalog;
@@ -274,13 +273,13 @@ int database_stream_for_write(const char *state, const char *database,
     int result = database_catalog_read(&catalog, state, fault);
 
     if (result == QRES_OK) {
-        result =
-            database_begin_write(&catalog, database, policy, &owner, fault);
+        result = database_begin_write(&catalog, target.database, target.policy,
+                                      &owner, fault);
     }
     database_catalog_free(&catalog);
     RETURN_IF_ERROR(result);
-    result =
-        stream_owner_route(&locator, &owner, measurement, true, stream, fault);
+    result = stream_owner_route(&locator, &owner, target.measurement,
+                                target.may_reserve, stream, fault);
     if (result == QRES_OK) {
         result = stream_case_reserve(&locator, stream, fault);
     }
