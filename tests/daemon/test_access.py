@@ -12,7 +12,8 @@ import sys
 from urllib.parse import urlencode
 
 from forward_peers import secret_file
-from harness import main, run_program
+from harness import main, named_library, run_program
+from http_api import check_answer
 from influx_recorder import T0, Influx, column
 
 FULL, READ, ADD = (f"{name}-0123456789abcdef" for name in ("full", "read", "add"))
@@ -28,12 +29,13 @@ CHANGES = (
 )
 
 
-def start(node, *options):
+def start(node, *options, **environment):
     return Influx(
         node,
         *("--token-file", secret_file(node, "full", FULL)),
         *("--read-token-file", secret_file(node, "read", READ)),
         *options,
+        **environment,
     )
 
 
@@ -52,6 +54,12 @@ def write(server, token, text=f"m v=1 {T0}", **headers):
 
 def logged(server, pattern):
     return re.findall(f"^qresd: {pattern}$", server.process.log, re.MULTILINE)
+
+
+def recorded(server):
+    answer = server.ask("GET", "/api/v1/changes", None, login(READ))
+    check_answer("GET", "/api/v1/changes", answer)
+    return [(each["by"], each["text"]) for each in answer.json()["changes"]]
 
 
 def write_only_token_reaches_only_its_routes(node):
@@ -141,7 +149,7 @@ def changes_are_logged_with_their_client(node):
     query(server, FULL, f"DELETE WHERE d = '{READ}'")
     query(server, FULL, "DELETE WHERE v > 1; DROP DATABASE unreached")
     assert "error" not in query(server, FULL, "; ".join(CHANGES), "GET").text
-    origin = r"statement from 127.0.0.1 \(HTTP\)"
+    origin = r"statement from token-file at 127.0.0.1 \(HTTP\)"
     assert logged(server, origin + ".*?: (.*)") == [
         'DELETE WHERE d = $d with {"d":"a"}',
         "DELETE ...",
@@ -149,6 +157,8 @@ def changes_are_logged_with_their_client(node):
         *CHANGES,
     ], server.process.log
     assert logged(server, f"failed {origin} on database h: DELETE.*: fields not.*")
+    lines = logged(server, "(.*statement from .*)")
+    assert recorded(server) == [("token-file", line) for line in lines]
     server.stop()
     assert "0123456" not in node.said, node.said
 
@@ -167,10 +177,58 @@ def commands_reach_the_log_even_of_a_stopped_recorder(node):
     server.stop()
     drop(FULL)
     drop("n")
+    with (node.state / "run/.changes").open("a") as notes:
+        notes.write("\na line of release 0.7")
     assert node.end(node.start("--trust-clock")) == 0
     server = start(node)
     server.process.wait_for_log(r"--trust-clock \(user ID")
     assert logged(server, line) == ["*" * len(FULL), "n"], server.process.log
+    node.wait_for(lambda: len(recorded(server)) == 5)
+    names, texts = zip(*recorded(server), strict=True)
+    assert set(names) == {None} and texts[3] == "a line of release 0.7", texts
+    dropped = [re.fullmatch(line, text)[1] for text in texts[:3]]
+    assert dropped == ["m", "*" * len(FULL), "n"], texts
+    server.stop()
+
+
+def record_of_changes_is_bounded_and_backed_up(node):
+    path = node.state / "changes/record"
+    server = start(node)
+    query(server, FULL, "DROP MEASUREMENT a")
+    with path.open("ab") as file:
+        file.write(b"\0\xff\n\t\t\n1\tno text\n2\tanna\t\xff\n3\tanna\ttrunca")
+    assert recorded(server)[1:] == [("anna", "\ufffd")], recorded(server)
+    query(server, FULL, "DROP MEASUREMENT b")
+    assert len(recorded(server)) == 3 and b"trunca" not in path.read_bytes()
+    for i in range(70):
+        query(server, FULL, f"DELETE WHERE d = '{i:03900}'")
+        assert path.stat().st_size <= 256 << 10
+    kept = recorded(server)
+    numbers = [int(text.split("'")[1]) for _, text in kept]
+    assert len(kept) >= 32 and numbers == list(range(70))[-len(kept):], numbers
+    node.crash(server.process)
+    for command in ("backup", "restore"):
+        done = run_program("qres", command, "--state", node.state, node.folder / "copy")
+        assert done.returncode == 0, done.stderr
+        node.state = node.folder / "restored"
+    server = start(node)
+    assert recorded(server) == kept
+    server.stop()
+
+
+def deletion_on_a_full_disk_is_logged_once(node):
+    quota = node.folder / "quota"
+    server = start(node, preload=named_library("disk_quota"),
+                   QUOTA_FILE=str(quota), QUOTA_ROOT=f"{node.state.resolve()}/")
+    assert write(server, FULL) == 204
+    with quota.open("w") as file:
+        file.truncate(sum(each.stat().st_size for each in node.state.rglob("*")
+                          if each.is_file()))
+    assert "error" not in query(server, FULL, "DROP MEASUREMENT m").text
+    assert "series" not in query(server, FULL, "SELECT * FROM m").text
+    (line,) = logged(server, "(statement from .*)")
+    assert recorded(server) == [("token-file", line)]
+    quota.unlink()
     server.stop()
 
 
@@ -221,6 +279,8 @@ CASES = (
     refused_writes_are_logged_sparingly,
     changes_are_logged_with_their_client,
     commands_reach_the_log_even_of_a_stopped_recorder,
+    record_of_changes_is_bounded_and_backed_up,
+    deletion_on_a_full_disk_is_logged_once,
     retention_settings_are_logged,
     query_accepts_a_multipart_form,
     remote_write_recommends_snappy,

@@ -72,6 +72,10 @@ def a_rule_applies_at_once_and_survives_a_crash_and_a_restore(site):
     shutil.rmtree(site.state)
     qres("restore", site.state, backup)
     restart(site, [], *hook.options)
+    changes = site.request("GET", "/api/v1/changes").json()["changes"]
+    assert [(each["by"], each["text"].split(" of the")[0]) for each in changes] == [
+        ("local-admin", f"local-admin at 127.0.0.1 (HTTP) changed a {kind}")
+        for kind in ("rule", "name")], changes
     report(site, 1)
     assert events(hook)[1:] == [("recovered", name)], site.log
     assert "Chest freezer" in hook.accepted[-1]["text"]

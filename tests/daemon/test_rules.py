@@ -428,6 +428,8 @@ def marks_survive_a_crash_and_a_restore(node):
     server = Influx(node, *options(HOT), QRES_CLOCK=clock(NOON))
     (found,) = active(server)
     assert found["id"] == alert["id"] and found["acknowledged_ms"], found
+    expect([found["acknowledged_by"], found["silenced_by"],
+            listing(server)["silences"][0]["by"]], 3 * ["local-admin"])
     read_metrics(server.ask("GET", "/metrics").text)
     labels = 'rule="hot",stream="k",series="t{d=a}"'
     for name in (f"qres_rule_firing{{{labels}}}", "qres_alerts_acknowledged",
@@ -442,6 +444,41 @@ def marks_survive_a_crash_and_a_restore(node):
     expect(kinds(events(node)), ["firing"])
     for wanted in (["firing"], []):
         expect(kinds(run(node, "", *options(HOT), at=NOON + DAY_S)), wanted)
+
+
+def names_outlast_their_alerts_and_silences(node):
+    def names():
+        alerts = sorted(listing(server)["alerts"], key=lambda each: each["start_ms"])
+        return [(each["acknowledged_by"], each["silenced_by"]) for each in alerts]
+
+    node.silence("frozen", "old", ["t"])  # as release 0.7 stored it
+    server = Influx(node, *options(HOT), QRES_CLOCK=clock(NOON))
+    expect(listing(server)["silences"][0]["by"], None)
+    server.write(points([(-9, 9), (-8, 1)]))
+    server.write(points([(-7, 9)]))
+    (alert,) = active(server)
+    for action in ("acknowledge", "silence?for=2h"):
+        expect(act(server, alert, action), 204)
+    server.write(points([(1, 1), (2, 9)]))
+    admin = "local-admin"
+    wanted = [(None, None), (admin, admin), (None, None)]
+    expect(names(), [*wanted[:2], (None, admin)])
+    expect(act(server, alert, "unsilence"), 204)
+    expect(names(), wanted)
+    crash(server)
+    assert run_program("qres", "check", "--state", node.state).returncode == 0
+    server = Influx(node, *options(HOT), QRES_CLOCK=clock(NOON + 600))
+    server.write(points([(8, 1), (9, 9)]))
+    expect(names(), [*wanted, (None, None)])
+    expect([each["stream"] for each in listing(server)["silences"]], ["old"])
+    expect(act(server, alert, "unacknowledge"), 204)
+    changes = server.ask("GET", "/api/v1/changes").json()["changes"]
+    expect([(each["by"], each["text"].split(": hot: ")[0]) for each in changes], [
+        (admin, f"{admin} at 127.0.0.1 (HTTP) {action} the alert on k t{{d=a}}")
+        for action in ("acknowledged", "silenced for 7200 s", "ended the silence of",
+                       "unacknowledged")])
+    node.hear(server.process, "unacknowledged the alert on k")
+    server.stop()
 
 
 def a_recovery_waits_for_the_end_of_its_silence(node):
@@ -574,6 +611,7 @@ CASES = (
     errors_name_the_remedy,
     a_typo_is_visible,
     marks_survive_a_crash_and_a_restore,
+    names_outlast_their_alerts_and_silences,
     a_recovery_waits_for_the_end_of_its_silence,
     a_postponed_recovery_has_a_value_that_passes,
     a_silenced_incident_covers_the_detectors_of_its_device,

@@ -82,7 +82,7 @@ static void check_marks(const struct qres_buffer *text) {
 
         FUZZ_REQUIRE(alert_marks_find(&marks, mark->id) == mark);
         FUZZ_REQUIRE(alert_marks_cover(&marks, mark->alert) != NULL ||
-                     !mark->is_silence);
+                     mark->kind != MARK_SILENCED);
     }
     alert_marks_free(&marks);
 }

@@ -7,7 +7,9 @@
 
 #include <stdio.h>
 
+#include "change_notes.h"
 #include "databases.h"
+#include "wall_clock.h"
 
 #define LOGGED_TEXT_MAX 4000
 
@@ -39,7 +41,7 @@ void iql_check_additions(struct iql_query *query,
 
 static bool log_statement(const struct iql_query *query,
                           const struct iql_statement *statement,
-                          const char *failure) {
+                          const char *failure, bool is_retry) {
     const struct influxql_request *request = query->request;
     bool is_shown = !request->has_secret;
     struct qres_cell text =
@@ -66,7 +68,15 @@ static bool log_statement(const struct iql_query *query,
     for (char *at = line; (at = strpbrk(at, "\t\r\n")) != NULL;) {
         *at = ' ';
     }
-    return request->log_change(request->state, line);
+    if (request->caller == NULL) {
+        return request->log_change(request->state, line);
+    }
+    if (!is_retry) {
+        (void)request->log_change(request->state, line);
+    }
+    return change_record_add(
+        request->state,
+        &(struct change_note){wall_clock_s(), request->caller, line});
 }
 
 void iql_run_logged(struct iql_query *query, struct iql_statement *statement,
@@ -76,14 +86,15 @@ void iql_run_logged(struct iql_query *query, struct iql_statement *statement,
         ((statement->access == IQL_CHANGES && statement->kind != IQL_SELECT) ||
          creates_with_policy(statement));
     /* The line comes first, because the process can be killed halfway. */
-    bool is_pending = must_log && !log_statement(query, statement, NULL);
+    bool is_pending = must_log && !log_statement(query, statement, NULL, false);
 
     statement->form->run(query, statement, output);
     if (must_log && !iql_is_ok(query)) {
-        (void)log_statement(query, statement, query->control.fault.reason);
-    } else if (is_pending && !log_statement(query, statement, NULL)) {
+        (void)log_statement(query, statement, query->control.fault.reason,
+                            false);
+    } else if (is_pending && !log_statement(query, statement, NULL, true)) {
         iql_warn(query,
-                 "the recorder's log will not show this statement, because the "
-                 "directory STATE/run is full or not writable");
+                 "the record of changes will not show this statement, because "
+                 "the state directory is full or not writable");
     }
 }

@@ -66,7 +66,8 @@ struct influxql_request {
      * false, it is called again once the statement has freed its disk space.
      */
     bool (*log_change)(const char *state, const char *line);
-    const char *origin;  /* who asks, for those lines */
+    const char *origin; /* who asks, for those lines */
+    const char *caller;
     bool records_damage; /* that it meets, in the reports of `state` */
     void *context;
 };

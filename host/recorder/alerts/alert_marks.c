@@ -10,11 +10,14 @@
 #include <unistd.h>
 
 #include "base_collections.h"
+#include "change_notes.h"
 #include "state_file.h"
+#include "wall_clock.h"
 
 #define MARKS_PATH "%s/alerts/marks"
 
-static const char *const mark_names[] = {"acknowledged", "silenced"};
+static const char *const mark_names[] = {"acknowledged", "silenced",
+                                         "was-silenced"};
 
 struct alert_mark *alert_marks_find(const struct alert_marks *marks,
                                     uint64_t id) {
@@ -115,8 +118,9 @@ static int put_mark(struct alert_marks *marks, struct alert_mark mark) {
     if (mark.alert == NULL) {
         return QRES_E_MEMORY;
     }
-    mark.id =
-        mark.is_silence ? alert_key_id(&mark.alert->key) : alert_id(mark.alert);
+    mark.id = mark.kind == MARK_SILENCED       ? alert_key_id(&mark.alert->key)
+              : mark.kind == MARK_ACKNOWLEDGED ? alert_id(mark.alert)
+                                               : ~alert_id(mark.alert);
     remove_mark(marks, mark.id);
     for (at = marks->count; at != 0 && marks->items[at - 1].id > mark.id;) {
         at--;
@@ -126,11 +130,17 @@ static int put_mark(struct alert_marks *marks, struct alert_mark mark) {
 
 int alert_marks_apply(struct alert_marks *marks,
                       const struct mark_change *change) {
+    struct alert_mark added = change->added;
+
     for (size_t i = 0; i < change->removed.count; i++) {
         remove_mark(marks, change->removed.items[i]);
     }
-    return change->added.alert != NULL ? put_mark(marks, change->added)
-                                       : QRES_OK;
+    if (added.alert != NULL && added.kind == MARK_SILENCED &&
+        added.time_s != 0) {
+        added.kind = MARK_WAS_SILENCED;
+        RETURN_IF_ERROR(put_mark(marks, added));
+    }
+    return added.alert != NULL ? put_mark(marks, change->added) : QRES_OK;
 }
 
 void alert_marks_free(struct alert_marks *marks) {
@@ -158,15 +168,22 @@ int alert_marks_parse(struct alert_marks *marks,
         struct alert alert;
         struct alert_mark mark = {.alert = &alert};
         char *fields[3];
+        char *name;
 
-        if (!alert_split(line, fields, 3) || !alert_parse(fields[2], &alert) ||
-            !scalar_parse_integer(fields[1], 0, ALERT_TIME_MAX_S,
-                                  &mark.time_s)) {
+        if (!alert_split(line, fields, 3) || !alert_parse(fields[2], &alert)) {
             continue;
         }
-        mark.is_silence = strcmp(line, mark_names[1]) == 0;
-        if (strcmp(line, mark_names[mark.is_silence]) == 0) {
-            RETURN_IF_ERROR(put_mark(marks, mark));
+        if ((name = strchr(fields[1], ' ')) != NULL) {
+            *name++ = '\0';
+            (void)snprintf(mark.by, sizeof mark.by, "%s", name);
+        }
+        for (unsigned kind = 0; kind <= MARK_WAS_SILENCED; kind++) {
+            if (strcmp(line, mark_names[kind]) == 0 &&
+                scalar_parse_integer(fields[1], 0, ALERT_TIME_MAX_S,
+                                     &mark.time_s)) {
+                mark.kind = (enum mark_kind)kind;
+                RETURN_IF_ERROR(put_mark(marks, mark));
+            }
         }
     }
     return QRES_OK;
@@ -191,9 +208,9 @@ static int print_marks(const struct alert_marks *marks,
         char line[ALERT_RECORD_SIZE];
 
         (void)alert_format(mark->alert, line);
-        RETURN_IF_ERROR(state_file_print(text, "%s\t%" PRId64 "\t%s",
-                                         mark_names[mark->is_silence],
-                                         mark->time_s, line));
+        RETURN_IF_ERROR(state_file_print(text, "%s\t%" PRId64 " %s\t%s",
+                                         mark_names[mark->kind], mark->time_s,
+                                         mark->by, line));
     }
     return qres_buffer_put(text, "\n", 1);
 }
@@ -214,6 +231,11 @@ void alert_marks_save(const char *state, struct mark_change *change) {
         fault_code(fault, print_marks(&marks, &text)) == QRES_OK) {
         (void)state_file_write(STATE_PATH(MARKS_PATH, state), 0,
                                qres_buffer_view(&text), fault);
+    }
+    if (fault->result == QRES_OK && change->line[0] != '\0') {
+        (void)change_record_add(state, &(struct change_note){wall_clock_s(),
+                                                             change->added.by,
+                                                             change->line});
     }
     (void)close(lock);
     qres_buffer_free(&text);

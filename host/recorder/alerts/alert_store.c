@@ -171,7 +171,7 @@ static void end_silences(struct alert_store *store) {
     for (size_t i = store->marks.count; i-- > 0;) {
         const struct alert_mark *mark = &store->marks.items[i];
 
-        if (mark->is_silence && mark->time_s <= now_s &&
+        if (mark->kind == MARK_SILENCED && mark->time_s <= now_s &&
             !is_foreign_rule(store, &mark->alert->key) &&
             (count < ENDINGS_MAX || mark->time_s == 0)) {
             if (count++ == 0) {
@@ -189,21 +189,25 @@ static void end_silences(struct alert_store *store) {
     ARRAY_FREE(&silenced.found);
 }
 
-static void keep_acknowledgement(void *context, struct alert *alert) {
-    struct alert_mark *mark = alert_marks_find(context, alert_id(alert));
+static void keep_marks(void *context, struct alert *alert) {
+    const uint64_t ids[] = {alert_id(alert), ~alert_id(alert)};
 
-    if (mark != NULL) {
-        mark->is_used = true;
+    for (size_t i = 0; i < 2; i++) {
+        struct alert_mark *mark = alert_marks_find(context, ids[i]);
+
+        if (mark != NULL) {
+            mark->is_used = true;
+        }
     }
 }
 
-static void sweep_acknowledgements(struct alert_store *store) {
-    alert_list_visit_active(&store->list, keep_acknowledgement, &store->marks);
-    alert_list_visit_past(&store->list, keep_acknowledgement, &store->marks);
+static void sweep_marks(struct alert_store *store) {
+    alert_list_visit_active(&store->list, keep_marks, &store->marks);
+    alert_list_visit_past(&store->list, keep_marks, &store->marks);
     for (size_t i = store->marks.count; i-- > 0;) {
         struct alert_mark *mark = &store->marks.items[i];
 
-        if (mark->is_silence || mark->is_used) {
+        if (mark->kind == MARK_SILENCED || mark->is_used) {
             mark->is_used = false;
         } else {
             alert_store_unmark(store, mark->id);
@@ -321,7 +325,7 @@ static void on_done(uv_work_t *work, int status) {
 void alert_store_tick(struct alert_store *store, uv_loop_t *loop) {
     if (++store->ticks % EXPIRY_TICKS == 0) {
         alert_list_visit_active(&store->list, end_expired, store);
-        sweep_acknowledgements(store);
+        sweep_marks(store);
     }
     end_silences(store);
     alert_store_flush(store, loop);

@@ -193,13 +193,18 @@ struct alert_journal {
  */
 
 #define ALERT_MARK_MAX 30000 /* more than the listed alerts */
+#define MARK_NAME_SIZE 65
+
+/* The last keeps the name of a silence with its alert, after both have ended. */
+enum mark_kind { MARK_ACKNOWLEDGED, MARK_SILENCED, MARK_WAS_SILENCED };
 
 struct alert_mark {
-    uint64_t id; /* alert_key_id() for a silence, or else alert_id() */
-    bool is_silence;
-    bool is_used;        /* while sweeping */
-    int64_t time_s;      /* of the acknowledgement, or the end of the silence */
-    struct alert *alert; /* its own copy */
+    uint64_t id; /* by kind: alert_id(), alert_key_id() or ~alert_id() */
+    enum mark_kind kind;
+    bool is_used;   /* while sweeping */
+    int64_t time_s; /* of the acknowledgement, or the end of the silence */
+    char by[MARK_NAME_SIZE]; /* the token; empty if release 0.7 made the mark */
+    struct alert *alert;     /* its own copy */
 };
 
 /* Sorted by `id`. Zeroed is empty. */
@@ -208,7 +213,8 @@ ARRAY_STRUCT(alert_marks, struct alert_mark);
 /* Allocated and zeroed. The store frees it after `on_done`. */
 struct mark_change {
     struct u64_array removed; /* identifiers */
-    struct alert_mark added;  /* unless its alert is NULL */
+    struct alert_mark added;  /* unless its alert is NULL; always has `by` */
+    char line[4 * ALERT_TEXT_SIZE]; /* for the record of changes, or empty */
     struct fault fault;
     void (*on_done)(const struct mark_change *change); /* or NULL */
     void *context;

@@ -388,6 +388,7 @@ static bool answer_influxql(char **words, bool is_packed,
         .origin = words[11],
         .has_secret = strcmp(words[12], "secret") == 0,
         .log_change = log_change,
+        .caller = "local-admin",
         .records_damage = true,
         .write = send_rows,
         .context = &answer};

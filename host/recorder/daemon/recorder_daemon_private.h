@@ -317,6 +317,7 @@ struct web_call {
     struct http_exchange *exchange;
 };
 
+#define CALLER_NAME(call) ((void)(call), "local-admin")
 typedef void web_page(const struct web_call *call);
 /* Adds members to the open JSON object. */
 typedef void web_writer(const struct web_call *call, struct json *json);
@@ -361,6 +362,7 @@ void web_write_mark_metrics(const struct web *web, FILE *out);
 
 /* web_settings.c */
 web_writer web_write_dashboard_settings;
+web_writer web_write_changes;
 web_page web_put_rule;
 web_page web_remove_rule;
 web_page web_preview_rule;

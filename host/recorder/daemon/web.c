@@ -83,6 +83,7 @@ static const struct route {
     {HTTP_POST, "/api/v1/pins", .page = post_pin, .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v1/pins/remove", .page = post_pin, .kind = HTTP_WRITE},
     {HTTP_GET, "/api/v1/dashboard", .write = web_write_dashboard_settings},
+    {HTTP_GET, "/api/v1/changes", .write = web_write_changes},
     {HTTP_POST, "/api/v1/rules", .page = web_put_rule, .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v1/rules/remove", .page = web_remove_rule,
      .kind = HTTP_WRITE},

@@ -142,6 +142,11 @@ static void write_mark_time(struct json *json, const char *key,
                        mark != NULL ? (uint64_t)mark->time_s * 1000 : 0);
 }
 
+static void write_mark_name(struct json *json, const char *key,
+                            const struct alert_mark *mark) {
+    json_text(json, key, mark != NULL && mark->by[0] != '\0' ? mark->by : NULL);
+}
+
 static void write_marks(struct alert_query *query, const struct alert *alert) {
     const struct alert_mark *silence = alert_marks_cover(query->marks, alert);
     struct json *json = &query->json;
@@ -150,7 +155,13 @@ static void write_marks(struct alert_query *query, const struct alert *alert) {
     write_id(json, "id", id);
     write_mark_time(json, "acknowledged_ms",
                     alert_marks_find(query->marks, id));
+    write_mark_name(json, "acknowledged_by",
+                    alert_marks_find(query->marks, id));
     write_mark_time(json, "silenced_until_ms", silence);
+    write_mark_name(json, "silenced_by",
+                    silence != NULL && alert->end_s == ALERT_ACTIVE
+                        ? silence
+                        : alert_marks_find(query->marks, ~id));
     if (silence != NULL) {
         write_id(json, "silence", silence->id);
     } else {
@@ -219,11 +230,12 @@ static void write_silences(struct alert_query *query) {
     for (size_t i = 0; i < query->marks->count; i++) {
         const struct alert_mark *mark = &query->marks->items[i];
 
-        if (mark->is_silence) {
+        if (mark->kind == MARK_SILENCED) {
             json_open(json, NULL, '{');
             write_id(json, "id", mark->id);
             write_key(query, mark->alert, false);
             write_mark_time(json, "until_ms", mark);
+            write_mark_name(json, "by", mark);
             json_close(json, '}');
         }
     }
@@ -583,7 +595,7 @@ void web_write_mark_metrics(const struct web *web, FILE *out) {
     for (size_t i = 0; i < store->marks.count; i++) {
         const struct alert_mark *mark = &store->marks.items[i];
 
-        if (mark->is_silence) {
+        if (mark->kind == MARK_SILENCED) {
             put_alert_metric(&metrics, "qres_silence_end_timestamp_seconds",
                              mark->alert, false, (double)mark->time_s);
         }

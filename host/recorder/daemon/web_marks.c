@@ -3,6 +3,8 @@
  *
  * Module: recorder/daemon. Spec: spec/alerts.md 8.
  */
+#include <inttypes.h>
+
 #include "protocol_http.h"
 #include "recorder_daemon_private.h"
 #include "setting_keys.h"
@@ -45,6 +47,12 @@ static const struct alert *find_alert(const struct web_call *call,
 static void on_saved(const struct mark_change *change) {
     const struct http_worker none = {0};
 
+    if (change->fault.result == QRES_OK) {
+        news("%s", change->line);
+    }
+    if (change->context == NULL) {
+        return;
+    }
     http_wait(change->context, &none);
     if (change->fault.result == QRES_OK) {
         http_answer(change->context, 204, NULL, NULL, 0);
@@ -54,12 +62,28 @@ static void on_saved(const struct mark_change *change) {
 }
 
 static void on_abandoned(void *context) {
-    ((struct mark_change *)context)->on_done = NULL;
+    ((struct mark_change *)context)->context = NULL;
+}
+
+/* Readers know the alert's names anyway, so hiding tokens would only leak. */
+static void describe_change(const struct web_call *call, const char *action,
+                            const struct alert *alert,
+                            struct mark_change *change) {
+    (void)snprintf(change->added.by, MARK_NAME_SIZE, "%s", CALLER_NAME(call));
+    (void)snprintf(change->line, sizeof change->line,
+                   "%s at %.64s (HTTP) %s the alert on %.300s%s%.400s: %.400s",
+                   CALLER_NAME(call), http_peer(call->exchange).host, action,
+                   alert->key.stream, alert->key.series[0] != '\0' ? " " : "",
+                   alert->key.series, alert->text);
+    for (char *at = change->line; (at = strpbrk(at, "\t\r\n")) != NULL;) {
+        *at = ' ';
+    }
 }
 
 /* Replies when it is durable. A negative time removes an acknowledgement. */
-static void save_mark(const struct web_call *call, const struct alert *alert,
-                      bool is_silence, int64_t time_s) {
+static void save_mark(const struct web_call *call, const char *action,
+                      const struct alert *alert, enum mark_kind kind,
+                      int64_t time_s) {
     struct hook *hook = call->web->config.hook;
     struct mark_change *change = calloc(1, sizeof *change);
     const struct http_worker worker = {.stop = on_abandoned, .context = change};
@@ -68,9 +92,8 @@ static void save_mark(const struct web_call *call, const struct alert *alert,
         (void)ARRAY_PUSH(&change->removed, alert_id(alert));
     } else if (change != NULL &&
                (time_s == 0 || hook->alerts.marks.count < ALERT_MARK_MAX)) {
-        change->added = (struct alert_mark){.is_silence = is_silence,
-                                            .time_s = time_s,
-                                            .alert = alert_copy(alert)};
+        change->added = (struct alert_mark){
+            .kind = kind, .time_s = time_s, .alert = alert_copy(alert)};
     }
     if (change == NULL ||
         (change->removed.count == 0 && change->added.alert == NULL)) {
@@ -80,6 +103,7 @@ static void save_mark(const struct web_call *call, const struct alert *alert,
             "no room for more acknowledgements and silences; undo some");
         return;
     }
+    describe_change(call, action, alert, change);
     change->on_done = on_saved;
     change->context = call->exchange;
     http_wait(call->exchange, &worker);
@@ -91,7 +115,8 @@ void web_acknowledge(const struct web_call *call) {
     const struct alert *alert = find_alert(call, false);
 
     if (alert != NULL) {
-        save_mark(call, alert, false, wall_clock_s());
+        save_mark(call, "acknowledged", alert, MARK_ACKNOWLEDGED,
+                  wall_clock_s());
     }
 }
 
@@ -99,7 +124,7 @@ void web_unacknowledge(const struct web_call *call) {
     const struct alert *alert = find_alert(call, false);
 
     if (alert != NULL) {
-        save_mark(call, alert, false, -1);
+        save_mark(call, "unacknowledged", alert, MARK_ACKNOWLEDGED, -1);
     }
 }
 
@@ -107,6 +132,7 @@ void web_silence(const struct web_call *call) {
     uint64_t length_s =
         setting_duration_ms(web_influx_parameter(call->request, "for")) / 1000;
     const struct alert *alert;
+    char action[64];
 
     if (length_s == 0 || length_s > SILENCE_MAX_S) {
         http_refuse(call->exchange, 400, "query",
@@ -116,7 +142,10 @@ void web_silence(const struct web_call *call) {
     }
     alert = find_alert(call, true);
     if (alert != NULL) {
-        save_mark(call, alert, true, wall_clock_s() + (int64_t)length_s);
+        (void)snprintf(action, sizeof action, "silenced for %" PRIu64 " s",
+                       length_s);
+        save_mark(call, action, alert, MARK_SILENCED,
+                  wall_clock_s() + (int64_t)length_s);
     }
 }
 
@@ -132,7 +161,7 @@ void web_unsilence(const struct web_call *call) {
     mark = alert_marks_find(marks, alert_key_id(&alert->key));
     mark = mark != NULL ? mark : alert_marks_cover(marks, alert);
     if (mark != NULL) {
-        save_mark(call, mark->alert, true, 0);
+        save_mark(call, "ended the silence of", mark->alert, MARK_SILENCED, 0);
     } else {
         http_answer(call->exchange, 204, NULL, NULL, 0);
     }

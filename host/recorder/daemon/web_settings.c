@@ -3,9 +3,12 @@
  *
  * Module: recorder/daemon. Spec: spec/dashboard_settings.md.
  */
+#include "change_notes.h"
 #include "recorder_daemon_private.h"
 #include "series_settings.h"
+#include "state_file.h"
 #include "target_names.h"
+#include "wall_clock.h"
 
 #define LOG_LINE_SIZE (5 * DASHBOARD_TEXT_MAX)
 
@@ -109,6 +112,31 @@ void web_write_dashboard_settings(const struct web_call *call,
 
 /* ---- changes ------------------------------------------------------------ */
 
+void web_write_changes(const struct web_call *call, struct json *json) {
+    struct qres_buffer text = {0};
+    struct fault fault = {0};
+    size_t at = 0;
+
+    (void)state_file_read(
+        STATE_PATH(CHANGE_RECORD_PATH, call->web->config.status->state), &text,
+        &fault);
+    json_open(json, "changes", '[');
+    for (char *line; (line = state_file_line(&text, &at)) != NULL;) {
+        struct change_note note;
+
+        if (at <= text.size && change_note_parse(line, &note)) {
+            json_open(json, NULL, '{');
+            json_integer(json, "time_ms", note.time_s * 1000);
+            json_text(json, "by", note.by[0] != '\0' ? note.by : NULL);
+            json_text(json, "text", note.text);
+            json_close(json, '}');
+        }
+    }
+    json_close(json, ']');
+    json_text(json, "problem", fault.result != QRES_OK ? fault.reason : NULL);
+    qres_buffer_free(&text);
+}
+
 static const char *describe_record(const struct dashboard_record *record,
                                    char out[LOG_LINE_SIZE / 3]) {
     const char *const *values = record != NULL ? record->values : NULL;
@@ -144,15 +172,19 @@ static void save_change(const struct web_call *call,
         http_answer(call->exchange, 204, NULL, NULL, 0);
         return;
     }
-    (void)snprintf(line, sizeof line,
-                   "%.64s (HTTP) changed a %s of the dashboard from %s to %s",
-                   http_peer(call->exchange).host, is_rule ? "rule" : "name",
-                   describe_record(previous, texts[0]),
-                   describe_record(next, texts[1]));
+    (void)snprintf(
+        line, sizeof line,
+        "%s at %.64s (HTTP) changed a %s of the dashboard from %s to %s",
+        CALLER_NAME(call), http_peer(call->exchange).host,
+        is_rule ? "rule" : "name", describe_record(previous, texts[0]),
+        describe_record(next, texts[1]));
     switch (dashboard_settings_change(call->web->config.dashboard, previous,
                                       next, &fault)) {
     case QRES_OK:
         web_log_line(call->web, line);
+        (void)change_record_add(
+            call->web->config.status->state,
+            &(struct change_note){wall_clock_s(), CALLER_NAME(call), line});
         /* A new rule starts from the stored values. */
         for (size_t i = 0; is_rule && i < set->count; i++) {
             stream_flush(&set->sources[i].stream);
