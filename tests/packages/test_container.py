@@ -362,6 +362,13 @@ def start_with_an_alert(engine: Engine) -> None:
     wait_until(alerts, lambda: engine.process.log)
 
 
+def create_token(engine: Engine) -> str:
+    """A named token that can acknowledge the oven's alerts."""
+    words = "qres token create night --role operate --stream oven --state /data/state"
+    command = engine.image.command(*words.split())
+    return subprocess.check_output(command, text=True, timeout=HANG_LIMIT_S).strip()
+
+
 async def press_buttons() -> None:
     site = {"Cookie": ingress_mock.COOKIE, "Origin": "http://127.0.0.1:8123"}
     acknowledge = f"api/v1/alerts/{alerts()[0]['id']}/acknowledge"
@@ -394,7 +401,7 @@ def panel_in_a_browser(engine):
     async def browse() -> int:
         script = ROOT / "tests/web/addon_panel.mjs"
         async with ingress_mock.serve():
-            words = (NODE, script, TOKEN, READ_TOKEN, WRITE_TOKEN)
+            words = (NODE, script, TOKEN, WRITE_TOKEN, create_token(engine))
             process = await asyncio.create_subprocess_exec(*words, stdout=sys.stderr)
             return await process.wait()
 

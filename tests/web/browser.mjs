@@ -128,6 +128,13 @@ export async function shows(locator, text) {
   }
 }
 
+/** Enters a token for changes, on a page or in a frame. The dialog stays open if it is refused. */
+export async function enterToken(page, token) {
+  if ((await page.getByRole("dialog").count()) === 0) await page.getByRole("button", { name: /^Token / }).click();
+  await page.getByLabel("Token", { exact: true }).fill(token);
+  await page.getByRole("button", { name: "Use token" }).click();
+}
+
 const SIZES = [
   [1024, 640],
   [1280, 720],

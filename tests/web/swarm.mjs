@@ -36,6 +36,8 @@ export function answering(members, { alerts = [], ...more } = {}, isPublishing =
     "/api/v1/alerts": () => ({ alerts, dropped: 0, writes: true }),
     "/api/v1/query": () => ({ results: [] }),
     "/api/v1/storage": () => ({}),
+    "/api/v1/changes": () => ({ changes: [], problem: null }),
+    "/api/v1/token": () => ({ name: "local-admin", role: "full", databases: [], streams: [] }),
     "/api/status": (query) => {
       if (isPublishing()) {
         answer.round++;

@@ -1,9 +1,10 @@
 /* test_health_controls.mjs: rules, acknowledgements, silences, tokens and time zones on a real recorder. */
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { fits, isAccessible, open, shows, withBrowser } from "./browser.mjs";
+import { enterToken, fits, isAccessible, open, shows, withBrowser } from "./browser.mjs";
 import { HOUR, iso, READY } from "./explore.mjs";
 import { Qresd } from "./qresd.mjs";
 import { Recorder } from "./recorder.mjs";
@@ -18,8 +19,13 @@ const options = [
   ...RULES.flatMap((rule) => ["--rule", rule]),
 ];
 
-async function ask(path, body) {
-  const headers = { authorization: `Bearer ${TOKENS["token-file"]}` };
+const CHANGING = /cknowledge|ilence|Edit rules|Set up|^Rules|^(Un)?pin|Rename|Send test/i;
+/** The secrets of the named tokens. */
+const named = {};
+const runToken = (...words) => execFileSync(join(process.env.QRES_BUILD, "qres"), ["token", ...words, "--state", recorder.state], { encoding: "utf8", stdio: "pipe" }).trim();
+
+async function ask(path, body, token = TOKENS["token-file"]) {
+  const headers = { authorization: `Bearer ${token}` };
   const response = await fetch(recorder.address + path, { headers, body, method: body ? "POST" : "GET" });
   assert.ok(response.ok, path);
   return response;
@@ -28,19 +34,27 @@ const stored = async (name) => (await (await ask("api/v1/alerts")).json()).alert
 const row = (page, name, hasText) => page.getByRole("region", { name, exact: true }).locator("tbody tr").filter({ hasText });
 const press = (within, name) => within.getByRole("button", { name, exact: true }).click();
 const visit = (hash, token, use, more) =>
-  open(hash, use, { at: recorder.address, httpCredentials: { username: "any", password: TOKENS[token] }, ...more });
+  open(hash, use, { at: recorder.address, httpCredentials: { username: "any", password: TOKENS[token] ?? named[token] }, ...more });
 
 withBrowser();
 before(async () => {
   for (const [name, token] of Object.entries(TOKENS)) writeFileSync(join(recorder.state, name), token, { mode: 0o600 });
   await startStations(recorder, ...options);
+  for (const [name, ...words] of [
+    ["night", "operate"],
+    ["gateway", "write", "--max-series", "1"],
+    ["guest", "operate", "--stream", "kitchen"],
+    ["cook", "full", "--stream", "kitchen"],
+  ]) {
+    named[name] = runToken("create", name, "--role", ...words);
+  }
   const now = Date.now();
   const lines = Array.from({ length: 72 }, (_, i) => `kitchen,device=a\\,b\\=c temp=${i < 71 ? -20 - (i % 5) : -12} ${now - (71 - i) * HOUR}`);
   await ask("write?precision=ms", lines.join("\n"));
 });
 after(() => recorder.end());
 
-test("rules show their states, and a reader needs the full token once", () =>
+test("rules show their states, and a reader gets the buttons of an entered token", () =>
   visit(
     "health?stream=kitchen",
     "read-token-file",
@@ -55,32 +69,89 @@ test("rules show their states, and a reader needs the full token once", () =>
 
       const alert = row(page, "Active alerts", "warm");
       const dialog = page.getByRole("dialog");
-      await press(alert, "Acknowledge");
-      await press(dialog, "Cancel");
-      await press(alert, "Acknowledge");
-      await dialog.locator("input").fill("a-mistyped-token");
-      await press(dialog, "Continue");
-      await shows(dialog, "wrong or read-only");
+      await shows(page.locator("header"), "read-token-file (read)");
+      assert.equal(await page.getByRole("button", { name: CHANGING }).count(), 0);
+      await enterToken(page, named.gateway);
+      await shows(dialog, "gateway can only add rows");
+      await enterToken(page, "a-mistyped-token");
+      await shows(dialog, "wrong or has been revoked");
       await isAccessible(page);
-      assert.equal((await stored("warm")).acknowledged_ms, null);
-      await page.keyboard.type(`${TOKENS["token-file"]}\n`);
-      await shows(alert, /Acknowledged \d{4}-/);
+      await page.keyboard.type(`${named.night}\n`);
+      await shows(page.locator("header"), "night (operate)");
+      await press(alert, "Acknowledge");
+      await shows(alert, /Acknowledged \d{4}-.* by night/);
+      await shows(row(page, "Changes", "acknowledged"), /^night.*acknowledged the alert on kitchen/s);
+      assert.equal(await page.getByRole("button", { name: "Edit rules" }).count(), 0);
 
       await press(alert, "Silence…");
       await fits(page, true, [[1024, 640], [390, 844]]);
       const start = Date.now() - 1000;
       await press(alert, "8 hours");
-      await shows(alert, "Silenced until");
+      await shows(alert, /Silenced until.* by night/);
+      await shows(row(page, "Silences", "Rule warm"), "night");
       await shows(page.locator(".reason"), "1 acknowledged; 1 silenced");
       const since = (await stored("warm")).silenced_until_ms - 8 * HOUR;
       assert.ok(start <= since && since <= Date.now());
       assert.equal((await stored("thawed")).silence, null);
       assert.equal(await page.evaluate(() => localStorage.length + sessionStorage.length), 0);
+      const [download] = await Promise.all([page.waitForEvent("download"), press(page, "Export CSV")]);
+      assert.match(readFileSync(await download.path(), "utf8"), /,warm,.*,night,night$/m);
+      await page.getByRole("button", { name: /^Token / }).click();
+      await press(dialog, "Forget token");
+      await shows(alert, /UTC\S*\s*Acknowledged/);
     },
-    { expected: /status of 40[13]/ },
+    { expected: /status of 401/ },
   ));
 
-test("after a crash, a writer undoes both without a prompt", async () => {
+test("Health has each writer's last contact and series", () =>
+  visit("health", "read-token-file", async (page) => {
+    await shows(row(page, "Writers", "gateway"), /none since the start.*0 of 1$/s);
+    await ask("write", "porch temp=3", named.gateway);
+    await shows(row(page, "Writers", "gateway"), /Quota reached.*UTC.*127\.0\.0\.1\s*1 of 1$/s);
+    await shows(row(page, "Writers", "token-file"), "1, no quota");
+  }));
+
+test("an entered token with a limit has buttons only for its streams, until it is revoked", () =>
+  visit(
+    "health",
+    "read-token-file",
+    async (page) => {
+      const alert = row(page, "Active alerts", "thawed");
+      await enterToken(page, named.guest);
+      await shows(alert, /Acknowledge\s*Silence…/);
+      assert.equal(await row(page, "Active alerts", "st07").getByRole("button").count(), 0);
+      runToken("revoke", "guest");
+      await shows(page.locator("header"), "read-token-file (read)");
+      assert.equal(await page.getByRole("button", { name: CHANGING }).count(), 0);
+      await page.reload();
+      await shows(row(page, "Changes", "guest"), /^Command line.*user ID.*revoked the token guest/s);
+    },
+    { expected: /status of 401/ },
+  ));
+
+// The browser logs each failed request as an error.
+test("a limited token gets only the pages and requests that work", () =>
+  visit("hive", "cook", async (page) => {
+    const main = page.locator("main");
+    await shows(page.locator("article"), /Rule firing.*Acknowledged by night/s);
+    await shows(page.locator("header"), /1 stream recorded.*cook \(full\)/s);
+    assert.equal(await page.getByRole("link", { name: /Hive Mind/ }).count(), 0);
+    assert.equal(await page.getByRole("button", { name: CHANGING }).count(), 0);
+    await page.locator("article li a").click();
+    await page.waitForSelector(READY);
+    assert.equal(await page.getByRole("button", { name: CHANGING }).count(), 0);
+    await page.getByRole("link", { name: /^Health/ }).click();
+    await shows(row(page, "Sensors", FREEZER), "Rule firing");
+    await press(row(page, "Active alerts", "thawed"), "Acknowledge");
+    await shows(row(page, "Active alerts", "thawed"), "by cook");
+    assert.doesNotMatch(await main.textContent(), /st07|Edit rules|Disk use|Writers|Changes|Cannot/);
+    for (const name of ["weather", "neural"]) {
+      await page.goto(`${recorder.address}#${name}?stream=kitchen`);
+      await shows(page.locator("header"), "Live");
+    }
+  }));
+
+test("after a crash, the full token undoes both", async () => {
   await recorder.kill();
   await recorder.start(...options, ...OPTIONS);
   await visit("health", "token-file", async (page) => {
@@ -119,7 +190,7 @@ test("a past alert opens at its time, and the remembered zone applies to every p
     assert.doesNotMatch(await page.locator("main").textContent(), /UTC\+/);
   }));
 
-test("an unchecked sensor has a reason, and a read-only recorder explains its refusal", async (t) => {
+test("an unchecked sensor has a reason, and a read-only recorder offers no changes", async (t) => {
   await recorder.kill();
   const readOnly = new Qresd(["--state", recorder.state, "--http", "0", "--http-read-only", "yes", "--follow", "x=x.csv", ...options], recorder.state);
   t.after(() => readOnly.kill());
@@ -132,9 +203,9 @@ test("an unchecked sensor has a reason, and a read-only recorder explains its re
     "token-file",
     async (page) => {
       await shows(row(page, "Sensors", FREEZER), /Unchecked.*too few complete days/s);
-      await press(row(page, "Active alerts", "warm"), "Acknowledge");
-      await shows(page.getByRole("alert"), /Not changed.*http-read-only/);
+      assert.equal(await page.getByRole("button", { name: CHANGING }).count(), 0);
+      await page.getByRole("button", { name: /^Token / }).click();
+      await shows(page.getByRole("dialog"), "http-read-only allows no changes");
     },
-    { expected: /status of 403/ },
   );
 });

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { isAccessible, open, shows, withBrowser } from "./browser.mjs";
+import { enterToken, isAccessible, open, shows, withBrowser } from "./browser.mjs";
 import { TIMEOUT_MS } from "./chromium.mjs";
 import { Recorder } from "./recorder.mjs";
 
@@ -94,6 +94,7 @@ test("after a crash, a reader changes the rule from its chart with the full toke
   await site.start(...options(), "--rule", "dead: *:temp no data for 3h");
   await visit("explore?stream=cold+store", async (page) => {
     const dialog = page.locator("dialog.setup");
+    await enterToken(page, TOKENS["token-file"]);
     await page.getByRole("button", { name: /^Set up: / }).click();
     await shows(dialog, /dead.*From the configuration file/s);
     assert.equal(await dialog.getByRole("button", { name: /dead/ }).count(), 0);
@@ -102,8 +103,6 @@ test("after a crash, a reader changes the rule from its chart with the full toke
     await dialog.getByLabel("Value").fill("0");
     await dialog.getByLabel("Further clauses").fill("priority 5");
     await press(dialog, "Save rule");
-    await page.getByLabel("Writer's token").fill(TOKENS["token-file"]);
-    await press(page, "Continue");
     await shows(dialog, "> 0 priority 5");
     assert.match((await notification("recovered")).text, /changed or removed/);
     await press(dialog, "Remove <i>Freezer temp high");

@@ -132,6 +132,7 @@ test("Connect says that nobody answers where no recorder serves the page", () =>
 test("a recorder that stops is called lost, and live when it is back", () => {
   let alive = true;
   const body = JSON.stringify({ pid: 1, process: {}, streams: [{ name: "<b>Nord</b>" }], alerts: [] });
+  const token = JSON.stringify({ name: "screen", role: "read", databases: [], streams: [] });
   return open(
     "health",
     async (page) => {
@@ -147,7 +148,7 @@ test("a recorder that stops is called lost, and live when it is back", () => {
     {
       route: (page) =>
         page.route("**/api/**", (route) =>
-          route.fulfill({ body: alive ? body : "" }),
+          route.fulfill({ body: !alive ? "" : route.request().url().endsWith("/token") ? token : body }),
         ),
     },
   );

@@ -97,9 +97,9 @@ test("after a restart, the export has worst values, gaps and local days", async 
   await visit("health", async (page) => {
     await shows(page.getByRole("region", { name: "Past alerts" }), /f3 s temp.*Rule fired.*worst value -4.5 °C/s);
     const recent = await exportAlerts(page);
-    assert.match(recent[0], /^\uFEFFStart \(Europe\/Berlin\),Start offset,End .*,Worst value,Unit,/);
-    assert.match(recent[1], /:00,3,no,f3 s,<b>Store,temp,Rule fired,-4.5,°C,warm,.*,,$/);
-    assert.match(recent[2], /:00,,,[\d.]+,yes,'=1\+1,Kitchen,temp,Rule firing,-2.25,°C,warm,.*,UTC\+0[12]:00$/);
+    assert.match(recent[0], /^\uFEFFStart \(Europe\/Berlin\),Start offset,End .*,Worst value,Unit,.*,Acknowledged by,Silenced by$/);
+    assert.match(recent[1], /:00,3,no,f3 s,<b>Store,temp,Rule fired,-4.5,°C,warm,.*,,,,$/);
+    assert.match(recent[2], /:00,,,[\d.]+,yes,'=1\+1,Kitchen,temp,Rule firing,-2.25,°C,warm,.*,UTC\+0[12]:00,local-admin,$/);
     const [, warning, gap, empty] = await exportAlerts(page, "2025-10-26", "2025-10-26");
     assert.match(warning, /Incomplete record. Alerts before 2025-10-26 02:30 UTC\+02:00 may be missing/);
     assert.match(gap, /^2025-10-26 02:30:00,UTC\+02:00,2025-10-26 02:30:00,UTC\+01:00,60,no,Recording,,,Interrupted,/);

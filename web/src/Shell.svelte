@@ -7,12 +7,14 @@
   import { pages } from "./pages";
   import { setup } from "./setup/setup.svelte";
   import { theme } from "./theme.svelte";
-  import TokenPrompt from "./TokenPrompt.svelte";
+  import TokenButton from "./TokenButton.svelte";
+  import { access } from "./writer.svelte";
   import ZonePicker from "./ZonePicker.svelte";
 
   /** Without a page in the address: Overview for a recorder, and Explore for files. */
   let home = $state<string>();
-  const named = $derived(pages.find((one) => one.address === address.page));
+  const offered = $derived(pages.filter((one) => access.readsAll || !one.showsWholeRecorder));
+  const named = $derived(offered.find((one) => one.address === address.page));
   const page = $derived(named ?? pages.find((one) => one.address === (home ?? "explore"))!);
   const alerts = $derived(connection.state === "live" ? activeAlerts(connection.said!) : []);
   /** Samples, files and simulations are never "Live". */
@@ -37,7 +39,7 @@
 {/snippet}
 
 {#snippet links(group: string)}
-  {#each pages.filter((one) => one.group === group) as one (one.address)}
+  {#each offered.filter((one) => one.group === group) as one (one.address)}
     <li>
       <a href={address.linkTo(one.address)} aria-current={one === page && (named || home) ? "page" : undefined}>
         {one.name}
@@ -66,6 +68,7 @@
     <span role="status">{@render words(news)}</span>
     {#if !news}{@render words(frame)}{/if}
   </p>
+  {#if connection.said && access.acting}<TokenButton identity={access.acting} />{/if}
   <ZonePicker />
   <button class="quiet" onclick={() => theme.choose(other)}>
     {other === "light" ? "Light" : "Dark"}
@@ -104,7 +107,6 @@
 {#if setup.request}
   {#await import("./setup/SetupDialog.svelte") then { default: SetupDialog }}<SetupDialog request={setup.request} />{/await}
 {/if}
-<TokenPrompt />
 
 <style>
   :global(body) {
@@ -264,7 +266,7 @@
     }
     .status {
       order: 1;
-      flex-basis: 100%;
+      flex-basis: 55%;
     }
     .name {
       width: auto;

@@ -6,8 +6,9 @@
 import { address } from "./address.svelte";
 import { query } from "./explore/influxql";
 import { Members, responding } from "./members";
-import { parse, type Alerts, type Reputation, type Said, type Status } from "./recorder";
+import { parse, type Alerts, type Identity, type Reputation, type Said, type Status } from "./recorder";
 import { some } from "./words";
+import { access } from "./writer.svelte";
 import { wallClock } from "./zone.svelte";
 
 type State = "off" | "asking" | "live" | "lost" | "error";
@@ -25,6 +26,7 @@ let members = new Members();
 /** The status lists only the streams that this run receives or expects. */
 let archived = $state.raw<string[]>([]);
 let archivedPid: number | undefined;
+let identifiedPid: number | undefined;
 let isGreeting = false;
 let wasAsked = false;
 let wait = PERIOD;
@@ -62,10 +64,16 @@ async function hear(signal: AbortSignal, isThere: () => void): Promise<Said> {
   let status: Status;
   let time: number;
   do {
-    status = await fetchJson<Status>(members.path(isWatching()), ["process", "streams"], { signal });
+    status = await fetchJson<Status>(members.path(isWatching()), ["pid", "streams"], { signal });
     time = Date.now();
     isThere();
   } while (members.take(status, time));
+  // A restart can change the settings. Pages must know the token's limits before their first request.
+  if (status.pid !== identifiedPid || state !== "live") {
+    access.reader = await fetchJson<Identity>("api/v1/token", ["name", "role", "databases", "streams"], { signal });
+    identifiedPid = status.pid;
+  }
+  void access.refresh();
   const { reputation } = status.node
     ? await fetchJson<Reputation>("api/v1/reputation", ["reputation"], { signal })
     : { reputation: [] };

@@ -12,6 +12,8 @@ export interface Page {
   line: string;
   /** Its part of the menu. Without one, the footer links to it. */
   group?: "site" | "swarm";
+  /** Hidden from a token that is limited to databases or streams. */
+  showsWholeRecorder?: true;
   load: () => Promise<{ default: Component }>;
 }
 
@@ -42,6 +44,7 @@ export const pages: [Page, ...Page[]] = [
     name: "Hive Mind",
     line: "Live fleet status",
     group: "swarm",
+    showsWholeRecorder: true,
     load: () => import("./pages/HiveMind.svelte"),
   },
   {

@@ -100,13 +100,40 @@ export interface Alert {
   /** Part of an outage that another alert reports. */
   is_grouped?: boolean;
   acknowledged_ms?: number | null;
+  acknowledged_by?: string | null;
   silenced_until_ms?: number | null;
+  silenced_by?: string | null;
   silence?: string | null;
 }
 
 export interface Silence extends Pick<Alert, "kind" | "stream" | "series" | "node" | "rule"> {
   id: string;
   until_ms: number;
+  by?: string | null;
+}
+
+/** A token. Empty lists mean no limit. */
+export interface Identity {
+  name: string;
+  role: "write" | "read" | "operate" | "full";
+  databases: string[];
+  streams: string[];
+  /** The setting `http-read-only`. */
+  is_read_only: boolean;
+}
+
+export interface Writer {
+  name: string;
+  last_contact_ms: number | null;
+  address: string | null;
+  series: number;
+  max_series: number | null;
+}
+
+export interface Changes {
+  /** The oldest first. A command has no token. */
+  changes: { time_ms: number; by: string | null; text: string }[];
+  problem: string | null;
 }
 
 /** The state of a rule for one series. */
@@ -262,9 +289,11 @@ export interface Node {
   };
 }
 
+/** A limited token gets only `pid` and `streams`. */
 export interface Status {
   pid: number;
-  process: Process;
+  process?: Process;
+  writers?: Writer[];
   mqtt?: Broker;
   notifications?: Notifications;
   heartbeat?: Heartbeat;
@@ -336,9 +365,14 @@ const ANSWER = {
   incidents: [{ stream: "", start_ms: 0, text: "", columns: [""], kinds: [""] }],
   rules: [{ name: "", expression: "", checks: [{ stream: "" }] }],
   silences: [{ id: "", stream: "", until_ms: 0 }],
+  writers: [{ name: "", series: 0 }],
+  changes: [{ time_ms: 0, text: "" }],
   notifications: { targets: [{ name: "" }] },
   forward: { targets: [{ url: "" }] },
 };
+
+/** Its `streams` are only names. */
+const IDENTITY = { name: "", role: "", databases: [""], streams: [""] };
 
 /** Whether what is there has the types of an example, whose lists have one item. */
 function isLike(value: unknown, example: unknown): boolean {
@@ -357,7 +391,7 @@ function isLike(value: unknown, example: unknown): boolean {
 export function parse(text: string, keys: string[]): object | undefined {
   try {
     const found: unknown = JSON.parse(text);
-    if (!isLike(found, ANSWER)) return undefined;
+    if (!isLike(found, keys.includes("role") ? IDENTITY : ANSWER)) return undefined;
     return keys.every((key) => key in (found as object)) ? (found as object) : undefined;
   } catch {
     return undefined;

@@ -1,6 +1,7 @@
 <!-- PinButton.svelte: adds a view to the overview, or removes it. -->
 <script lang="ts">
   import { pins } from "../pins/pins.svelte";
+  import { access } from "../writer.svelte";
   import { messageOf } from "./loader.svelte";
   import { writeView, type View } from "./view";
 
@@ -20,7 +21,9 @@
   }
 </script>
 
-<button class="quiet" title={isPinned ? "Remove from the overview" : "Show on the overview"} onclick={toggle}>
-  {isPinned ? "Unpin" : "Pin"}
-</button>
+{#if access.mayConfigure}
+  <button class="quiet" title={isPinned ? "Remove from the overview" : "Show on the overview"} onclick={toggle}>
+    {isPinned ? "Unpin" : "Pin"}
+  </button>
+{/if}
 {#if error}<span role="alert">{error}</span>{/if}

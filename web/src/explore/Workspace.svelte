@@ -5,6 +5,7 @@
   import { frame } from "../frame.svelte";
   import { pins } from "../pins/pins.svelte";
   import SetupButton from "../setup/SetupButton.svelte";
+  import { access } from "../writer.svelte";
   import Alerts from "./Alerts.svelte";
   import { followsRange, type Sheet } from "./answer";
   import Charts from "./Charts.svelte";
@@ -83,7 +84,7 @@
   });
   $effect(() => {
     // If this fails, pinning reports the cause.
-    if (!isFile) pins.load(listing.signal).catch(() => undefined);
+    if (!isFile && access.mayConfigure) pins.load(listing.signal).catch(() => undefined);
   });
 
   function onchange(change: Partial<View>): void {

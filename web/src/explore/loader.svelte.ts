@@ -121,7 +121,7 @@ export class Loader {
   }
 
   #refresh(): void {
-    const awaitsModel = connection.said!.status.process.uptime_s < RESTORING_S && this.data?.traces.some((one) => one.lacksModel);
+    const awaitsModel = (connection.said!.status.process?.uptime_s ?? Infinity) < RESTORING_S && this.data?.traces.some((one) => one.lacksModel);
     const isOutdated = awaitsModel || isMoving(this.#request()[1]) || this.#version !== recorderVersion() || this.error;
     if (isOutdated && performance.now() >= this.#nextRefresh) void this.#run(...this.#request());
   }

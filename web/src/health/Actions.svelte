@@ -1,25 +1,27 @@
 <!-- Actions.svelte: acknowledges or silences an alert, or undoes that. -->
 <script lang="ts">
   import { connection } from "../connection.svelte";
-  import { write } from "../writer.svelte";
+  import { access, write } from "../writer.svelte";
   import { timestamp } from "../zone.svelte";
-  import type { Handling } from "./alerts";
+  import { byToken, type Handling } from "./alerts";
 
   let { name, handling }: { name: string; handling: Handling } = $props();
 
   const PERIODS = { "1h": "1 hour", "8h": "8 hours", "1d": "1 day", "7d": "7 days", "30d": "30 days" };
-  const { id, acknowledged, silencedUntil, silence } = $derived(handling);
+  const { id, acknowledged, acknowledgedBy, silencedUntil, silencedBy, silence } = $derived(handling);
+  const isAllowed = $derived(access.mayHandle((id ?? silence)!));
   let isChoosing = $state(false);
   let isBusy = $state(false);
   let error = $state("");
-  let toggle: HTMLButtonElement;
+  let toggle = $state<HTMLButtonElement>();
 
   async function send(target: string, action: string): Promise<void> {
     if (isBusy) return;
     isBusy = true;
     error = "";
     try {
-      if (await write(`alerts/${encodeURIComponent(target)}/${action}`)) await connection.refresh();
+      await write(`alerts/${encodeURIComponent(target)}/${action}`);
+      await connection.refresh();
     } catch (cause) {
       error = (cause as Error).message;
     }
@@ -28,29 +30,31 @@
 
   function silenceFor(period: string): void {
     isChoosing = false;
-    toggle.focus();
+    toggle?.focus();
     void send(id!, `silence?for=${period}`);
   }
 </script>
 
 <!-- Disabled buttons would lose the keyboard focus. -->
-<div role="group" aria-label="Actions for {name}">
-  {#if id}
-    <button class="framed" aria-disabled={isBusy} onclick={() => send(id, acknowledged ? "unacknowledge" : "acknowledge")}>
-      {acknowledged ? "Unacknowledge" : "Acknowledge"}
+{#if isAllowed}
+  <div role="group" aria-label="Actions for {name}">
+    {#if id}
+      <button class="framed" aria-disabled={isBusy} onclick={() => send(id, acknowledged ? "unacknowledge" : "acknowledge")}>
+        {acknowledged ? "Unacknowledge" : "Acknowledge"}
+      </button>
+    {/if}
+    <button
+      class="framed"
+      bind:this={toggle}
+      aria-disabled={isBusy}
+      aria-expanded={silence ? undefined : isChoosing}
+      onclick={() => (silence ? send(silence, "unsilence") : (isChoosing = !isChoosing))}
+    >
+      {silence ? "End silence" : "Silence…"}
     </button>
-  {/if}
-  <button
-    class="framed"
-    bind:this={toggle}
-    aria-disabled={isBusy}
-    aria-expanded={silence ? undefined : isChoosing}
-    onclick={() => (silence ? send(silence, "unsilence") : (isChoosing = !isChoosing))}
-  >
-    {silence ? "End silence" : "Silence…"}
-  </button>
-</div>
-{#if isChoosing && !silence}
+  </div>
+{/if}
+{#if isAllowed && isChoosing && !silence}
   <div class="periods" role="group" aria-label="Silence {name} for">
     {#each Object.entries(PERIODS) as [period, label] (period)}
       <button class="framed" aria-disabled={isBusy} onclick={() => silenceFor(period)}>{label}</button>
@@ -58,8 +62,8 @@
   </div>
 {/if}
 <span aria-live="polite">
-  {#if acknowledged}<small>Acknowledged {timestamp(acknowledged)}</small>{/if}
-  {#if silencedUntil}<small>Silenced until {timestamp(silencedUntil)}</small>{/if}
+  {#if acknowledged}<small>Acknowledged {timestamp(acknowledged)}{byToken(acknowledgedBy)}</small>{/if}
+  {#if silencedUntil}<small>Silenced until {timestamp(silencedUntil)}{byToken(silencedBy)}</small>{/if}
 </span>
 {#if error}<small role="alert">Not changed: {error}</small>{/if}
 

@@ -3,7 +3,7 @@
   import Status from "../marks/Status.svelte";
   import type { Notifications } from "../recorder";
   import { some } from "../words";
-  import { write } from "../writer.svelte";
+  import { access, write } from "../writer.svelte";
   import Table from "./Table.svelte";
   import { targetRows } from "./tables";
 
@@ -22,7 +22,7 @@
     if (isBusy) return;
     [isBusy, results, failure] = [true, [], ""];
     try {
-      results = (await write<{ results: Result[] }>("notifications/test"))?.results ?? [];
+      results = (await write<{ results: Result[] }>("notifications/test")).results;
     } catch (cause) {
       failure = (cause as Error).message;
     }
@@ -41,7 +41,9 @@
   </section>
 {:else}
   <Table title="Notifications" headers={["Target", "Last delivery", "Failures", "Backlog"]} rows={targetRows(notifications)} pageSize={16} {filter}>
-    <button class="framed" aria-disabled={isBusy} onclick={sendTest}>{isBusy ? "Sending…" : "Send test message"}</button>
+    {#if access.mayConfigure}
+      <button class="framed" aria-disabled={isBusy} onclick={sendTest}>{isBusy ? "Sending…" : "Send test message"}</button>
+    {/if}
     <div aria-live="polite">
       {#each results as { target, delivered, error } (target)}
         <p><Status state={delivered ? "healthy" : "unreachable"} label={target} /> {delivered ? "Test delivered" : `Test failed: ${error}`}</p>

@@ -5,10 +5,11 @@
   import { request } from "../explore/influxql";
   import Answer from "../marks/Answer.svelte";
   import { responding } from "../members";
-  import type { Alerts, Said, SensorCheck } from "../recorder";
+  import type { Alerts, Changes, Said, SensorCheck } from "../recorder";
   import { setup } from "../setup/setup.svelte";
   import Storage from "../storage/Storage.svelte";
   import { count, megabytes, percent, some } from "../words";
+  import { access } from "../writer.svelte";
   import { timestamp } from "../zone.svelte";
   import { activeAlerts, activeProblems, affected, alertCount, fromAlert, fromIncident, groupedOutages, groupProblems, handledCounts } from "./alerts";
   import { storedSensors, storedStreams, type StoredSensor, type StoredStream } from "./archive";
@@ -16,16 +17,19 @@
   import Notifications from "./Notifications.svelte";
   import { Polled } from "./polled.svelte";
   import Table from "./Table.svelte";
-  import { alertRow, connectionRows, deviceRows, heartbeatRows, neighbourRows, ruleRows, sensorRows, silenceRows, sourceRows } from "./tables";
+  import { alertRow, changeRows, connectionRows, deviceRows, heartbeatRows, neighbourRows, ruleRows, sensorRows, silenceRows, sourceRows, writerRows } from "./tables";
 
   let { said }: { said: Said } = $props();
 
   /** The checks run once an hour. */
   const CHECKS_PERIOD_MS = 30000;
+  /** The record can have 256 KiB. */
+  const CHANGES_PERIOD_MS = 30000;
   const streams = new Polled<Map<string, StoredStream>>();
   const sensors = new Polled<StoredSensor[]>();
   const checks = new Polled<{ sensors?: SensorCheck[] }>();
   const history = new Polled<Alerts>();
+  const changes = new Polled<Changes>();
   let filter = $state("");
   let showsFindings = $state(false);
 
@@ -33,6 +37,8 @@
   const isLive = $derived(connection.state === "live");
   const problems = $derived(activeProblems(said));
   const alerts = $derived(activeAlerts(said));
+  /** Changes with each mark or rule, which then also has a new entry in the record. */
+  const version = $derived([...handledCounts(alerts), ...said.rules.map(({ name, expression }) => name + expression)].join());
   const sources = $derived(sourceRows(said, streams.value, [...alerts, ...groupedOutages(said)]));
   const stream = $derived(address.get("stream") ?? sources[0]?.stream);
   const readings = $derived([...(streams.value?.values() ?? [])].reduce((sum, one) => sum + one.readings, 0));
@@ -59,6 +65,10 @@
 
   $effect(() => (isLive ? streams.start(storedStreams) : undefined));
   $effect(() => (isLive ? history.start((signal) => fetchJson("api/v1/alerts", ["alerts"], { signal })) : undefined));
+  $effect(() => {
+    void version;
+    return isLive && access.readsAll ? changes.start((signal) => fetchJson("api/v1/changes", ["changes"], { signal }), CHANGES_PERIOD_MS) : undefined;
+  });
   $effect(() => {
     const name = stream;
     sensors.value = undefined;
@@ -100,11 +110,9 @@
   {#if node && said.members}
     <Answer question="Swarm {node.swarm}" answer={responding(said.members)} reason="responding" />
   {/if}
-  <Answer
-    question="This recorder"
-    answer="{percent(process.load)} CPU"
-    reason="{megabytes(process.resident_bytes)} of memory"
-  />
+  {#if process}
+    <Answer question="This recorder" answer="{percent(process.load)} CPU" reason="{megabytes(process.resident_bytes)} of memory" />
+  {/if}
 </div>
 {#if isLive && (streams.error || sensors.error)}
   <p class="panel" role="alert">Cannot query the archive: {streams.error || sensors.error}</p>
@@ -112,7 +120,9 @@
 <div class="controls">
   <input class="field" type="search" placeholder="Filter by name or status" aria-label="Filter all tables" bind:value={filter} />
   <label><input type="checkbox" bind:checked={showsFindings} /> List every reason</label>
-  <button class="framed" aria-haspopup="dialog" onclick={() => setup.open({ series: [] })}>Edit rules</button>
+  {#if access.mayConfigure}
+    <button class="framed" aria-haspopup="dialog" onclick={() => setup.open({ series: [] })}>Edit rules</button>
+  {/if}
 </div>
 <Table
   title="Active alerts"
@@ -123,9 +133,9 @@
 />
 {#if said.status.notifications}<Notifications notifications={said.status.notifications} {filter} />{/if}
 <Table title="Heartbeat" headers={["Service", "Last delivery", "Interval", "Problem"]} rows={heartbeatRows(said)} {filter} />
-<Table title="Silences" headers={["Subject", origin, "Silenced alerts", "Until"]} rows={silenceRows(said)} {filter} />
+<Table title="Silences" headers={["Subject", origin, "Silenced alerts", "Until", "Silenced by"]} rows={silenceRows(said)} {filter} />
 <Table title="Rules" headers={["Rule", "Condition", "Series"]} rows={ruleRows(said)} {filter} />
-<Storage />
+{#if access.readsAll}<Storage />{/if}
 {#if stream !== undefined}
   <Table
     title="Sensors"
@@ -148,6 +158,7 @@
   empty="This recorder has no streams."
   {filter}
 />
+<Table title="Writers" headers={["Token", "Last contact", "Address", "Series"]} rows={writerRows(said)} {filter} />
 <Table
   title="Uplink devices"
   headers={["Device", "Stream", "Last contact", "Received", "Losses", "Backlog"]}
@@ -170,6 +181,9 @@
 >
   {#if !showsFindings && history.value?.complete_from_ms}<span>Complete from {timestamp(history.value.complete_from_ms)}</span>{/if}
 </Table>
+{#if changes.value}
+  <Table title="Changes" headers={["Token", "Time", "Change"]} rows={changeRows(changes.value)} empty={changes.value.problem ?? ""} {filter} />
+{/if}
 
 <style>
   .controls,

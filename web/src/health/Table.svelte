@@ -4,7 +4,9 @@
   import { count } from "../words";
   import Status from "../marks/Status.svelte";
   import { LOOKS } from "../states";
+  import { access } from "../writer.svelte";
   import Actions from "./Actions.svelte";
+  import type { Handling } from "./alerts";
   import type { Row } from "./tables";
 
   interface Props {
@@ -24,10 +26,14 @@
   let extra = $state(0);
   const textOf = (row: Row): string =>
     [row.name, row.detail, ...row.states.map((one) => LOOKS[one].label), ...row.cells].join("\n").toLowerCase();
+  const isRelevant = ({ id, silence, acknowledged, silencedUntil }: Handling): boolean =>
+    Boolean(acknowledged ?? silencedUntil) || access.mayHandle((id ?? silence)!);
   const found = $derived(filter ? rows.filter((row) => textOf(row).includes(filter.toLowerCase())) : rows);
   const shown = $derived(found.slice(0, pageSize + extra));
   const hasStates = $derived(rows.some(({ states }) => states.length > 0));
-  const hasActions = $derived(rows.some(({ handling }) => handling));
+  /** Once shown, the column stays, so that it can report that a token has been revoked. */
+  let hadActions = false;
+  const hasActions = $derived(rows.some(({ handling }) => handling) && (hadActions ||= rows.some(({ handling }) => handling && isRelevant(handling))));
   const columns = $derived([headers[0], hasStates && "Status", ...headers.slice(1), hasActions && "Actions"].filter(Boolean));
 </script>
 

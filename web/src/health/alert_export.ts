@@ -50,6 +50,8 @@ function toCells(problem: Problem, now: number): Cell[] {
     problem.rule,
     otherWorst === undefined ? text : `${text}; it also reached ${exact(otherWorst)}`,
     ...timeCells(problem.acknowledged),
+    problem.acknowledgedBy,
+    problem.silencedBy,
   ];
 }
 
@@ -75,6 +77,7 @@ export async function tabulateAlerts(answer: Alerts, period: Period): Promise<{ 
       ...["Start", "End"].flatMap(timeHeadings),
       ...["Duration (min)", "Still active", "Device", "Group", "Field", "Alert", "Worst value", "Unit", "Rule", "Reason"],
       ...timeHeadings("Acknowledged"),
+      ...["Acknowledged by", "Silenced by"],
     ],
     // They precede the alerts, so that nobody overlooks them.
     ...warnings.map((text) => [`Incomplete record. ${text}`]),

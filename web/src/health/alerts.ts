@@ -13,6 +13,9 @@ export interface Handling {
   id?: string | undefined;
   acknowledged?: number | undefined;
   silencedUntil?: number | undefined;
+  /** The names of tokens. The second stays when the silence has ended. */
+  acknowledgedBy?: string | undefined;
+  silencedBy?: string | undefined;
   /** The id of the silence. */
   silence?: string | undefined;
 }
@@ -102,6 +105,8 @@ export function fromAlert(alert: Alert): Problem {
     text: withZone(alert.kind === "unprotected" && series?.startsWith("rule:") ? withLabels(alert.text) : withNames(stream, alert.text)),
     acknowledged: alert.acknowledged_ms ?? undefined,
     silencedUntil: alert.silenced_until_ms ?? undefined,
+    acknowledgedBy: alert.acknowledged_by ?? undefined,
+    silencedBy: alert.silenced_by ?? undefined,
     silence: alert.silence ?? undefined,
   };
   // Its stream is no recorded one, even if one has the same name.
@@ -243,6 +248,9 @@ export const activeAlerts = (said: Said): Problem[] => groupProblems(activeProbl
 export const groupedOutages = (said: Said): Problem[] => activeProblems(said).filter(({ isGrouped }) => isGrouped);
 export const alertCount = ({ length }: Problem[]): string => (length > 0 ? some(length, "active alert") : "No active alerts");
 export const isHandled = ({ acknowledged, silencedUntil }: Problem): boolean => (acknowledged ?? silencedUntil) !== undefined;
+
+/** " by night". The marks of release 0.7 have no name. */
+export const byToken = (name: string | undefined): string => (name ? ` by ${name}` : "");
 
 /** Without the value at which a rule fired, which would seem to contradict the current one. */
 export const briefReason = ({ text }: Problem): string => text.replace(/ \(value .*\)$/, "");

@@ -1,11 +1,11 @@
 /* tables.ts: the rows of the tables on the Health page. */
 import { display, isAttribute, withUnit } from "../display.svelte";
 import { keyOf, nameLabel, SHORTENED, splitSeries, withLabels } from "../naming";
-import type { Heartbeat, Notifications, Said, SensorCheck, Stream } from "../recorder";
+import type { Changes, Heartbeat, Notifications, Said, SensorCheck, Stream } from "../recorder";
 import { LOOKS, rank, stateOf, type State } from "../states";
 import { ago, count, duration, exact, some } from "../words";
 import { timestamp } from "../zone.svelte";
-import { affected, nodeLink, originOf, seriesLink, subjectOf, type Handling, type Problem } from "./alerts";
+import { affected, byToken, nodeLink, originOf, seriesLink, subjectOf, type Handling, type Problem } from "./alerts";
 import type { StoredSensor, StoredStream } from "./archive";
 import { groupBy } from "./group";
 import { valueText } from "./values";
@@ -64,7 +64,10 @@ export function alertLabel({ state, series, end }: Problem): string {
 
 export function alertRow(problem: Problem): Row {
   const { subject, href, state, text, start, end, id } = problem;
-  const cells = [text, start ? timestamp(start) : "unknown"];
+  const { acknowledged, acknowledgedBy, silencedBy } = problem;
+  const marks = [acknowledged && `\nAcknowledged ${timestamp(acknowledged)}${byToken(acknowledgedBy)}.`, silencedBy && `\nSilenced by ${silencedBy}.`];
+  // An active alert shows its marks beside its buttons.
+  const cells = [text + (end === undefined ? "" : marks.filter(Boolean).join("")), start ? timestamp(start) : "unknown"];
   if (end !== undefined) cells.push(state === "anomaly" && end === start ? "one reading" : duration((end - start!) / 1000));
   const label = alertLabel(problem);
   return { name: subject, detail: originOf(problem), href, states: [state], label, cells, ...(id && end === undefined && { handling: problem }) };
@@ -114,8 +117,28 @@ export function heartbeatRows({ status: { heartbeat } }: Said): Row[] {
 export function silenceRows({ silences }: Said): Row[] {
   return silences.map((one) => {
     const scope = one.kind === "incident" ? "All except rules" : one.rule ? `Rule ${one.rule}` : LOOKS[stateOf(one.kind)].label;
-    return { name: subjectOf(one), states: [], cells: [one.stream, scope, timestamp(one.until_ms)], handling: { silence: one.id } };
+    return { name: subjectOf(one), states: [], cells: [one.stream, scope, timestamp(one.until_ms), one.by ?? "unknown"], handling: { silence: one.id } };
   });
+}
+
+export function writerRows({ status: { writers = [] } }: Said): Row[] {
+  return worstFirst(
+    writers.map(({ name, last_contact_ms, address, series, max_series }): Row => {
+      const isFull = max_series !== null && series >= max_series;
+      const status: Pick<Row, "states" | "label"> = isFull ? { states: ["trouble"], label: "Quota reached" } : { states: ["healthy"], label: "Has sent" };
+      const cells = [
+        last_contact_ms === null ? NOT_YET : timestamp(last_contact_ms),
+        address ?? "unknown",
+        max_series === null ? `${count(series)}, no quota` : `${count(series)} of ${count(max_series)}`,
+      ];
+      return { name, ...(last_contact_ms === null && !isFull ? WAITING : status), cells };
+    }),
+  );
+}
+
+/** The latest first. */
+export function changeRows({ changes }: Changes): Row[] {
+  return changes.map(({ time_ms, by, text }): Row => ({ name: by ?? "Command line", states: [], cells: [timestamp(time_ms), text] })).reverse();
 }
 
 function sourceRow(name: string, live: Stream | undefined, stored: StoredStream | undefined, problems: Problem[]): SourceRow {
@@ -204,7 +227,7 @@ export function sensorRows(stream: string, sensors: StoredSensor[], problems: Pr
 }
 
 export function deviceRows({ status, time }: Said, problems: Problem[]): Row[] {
-  const start = time - 1000 * status.process.uptime_s;
+  const start = time - 1000 * (status.process?.uptime_s ?? Infinity);
   const rows = status.streams.flatMap(({ name: stream, silent_s, uplinks, predictive }) => {
     if (!uplinks && !predictive) return [];
     const find = problemFinder(stream, problems);

@@ -1,6 +1,6 @@
 <!-- Reasons.svelte: the alerts of a device or series, and the states of its other rules. -->
 <script lang="ts">
-  import { briefReason, isHandled } from "../health/alerts";
+  import { briefReason, byToken, isHandled } from "../health/alerts";
   import { RULE_STATES } from "../health/tables";
   import Status from "../marks/Status.svelte";
   import { duration } from "../words";
@@ -16,7 +16,7 @@
 
 {#each alerts as alert, i (i)}
   <small>
-    <Status state={alert.state} />{#if isHandled(alert)}{alert.acknowledged ? "Acknowledged" : "Silenced"}.{/if}
+    <Status state={alert.state} />{#if isHandled(alert)}{alert.acknowledged ? `Acknowledged${byToken(alert.acknowledgedBy)}` : `Silenced${byToken(alert.silencedBy)}`}.{/if}
     {briefReason(alert)}
   </small>
 {/each}

@@ -13,6 +13,7 @@
   import type { Said } from "../recorder";
   import { diskWarning, loadFigures, type Figures } from "../storage/figures";
   import { count } from "../words";
+  import { access } from "../writer.svelte";
   import { arrangeCards, arrangeSections, collapsedRows, filterCards, sliceSections, splitEntities, type Card } from "./cards";
   import DeviceCard from "./DeviceCard.svelte";
   import { awaitedDevices, conditionFinder, currentDevices, groupDevices } from "./devices";
@@ -66,7 +67,7 @@
     sensors.hurry();
   });
   $effect(() => (isLive ? sensors.start(readSensors) : undefined));
-  $effect(() => (isLive ? storage.start(loadFigures, 600000) : undefined));
+  $effect(() => (isLive && access.readsAll ? storage.start(loadFigures, 600000) : undefined));
   $effect(() => {
     void plotted;
     if (!isLive) return;
@@ -109,7 +110,7 @@
 {#if isLive && (sensors.error || lines.error)}
   <p class="panel" role="alert">Cannot query the archive: {sensors.error || lines.error}</p>
 {/if}
-<PinnedCharts />
+{#if access.readsAll}<PinnedCharts />{/if}
 {#if cards.length > 0}
   <div class="bar" bind:this={heading}>
     <h2>Devices</h2>
@@ -140,8 +141,10 @@
       <button class="framed" disabled={page === pageCount} onclick={() => turnTo(page + 1)}>Next</button>
     </div>
   {/if}
-{:else if devices}
+{:else if devices && access.readsAll}
   <FirstSteps />
+{:else if devices}
+  <p class="panel">The streams of this token have no readings yet.</p>
 {/if}
 
 <style>

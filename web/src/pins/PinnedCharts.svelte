@@ -2,6 +2,7 @@
 <script lang="ts">
   import { connection } from "../connection.svelte";
   import { Polled } from "../health/polled.svelte";
+  import { access } from "../writer.svelte";
   import { pins, type Pin } from "./pins.svelte";
 
   /** Each chart queries the recorder, and pushes the devices further down. */
@@ -34,8 +35,10 @@
       <div class="panel pin">
         <div class="title">
           <h2><a href="#explore?{pin.view}">{pin.title}</a></h2>
-          <button class="quiet" aria-label="Rename {pin.title}" onclick={() => rename(pin)}>Rename</button>
-          <button class="quiet" aria-label="Unpin {pin.title}" onclick={() => report(pins.remove(pin.view))}>Unpin</button>
+          {#if access.mayConfigure}
+            <button class="quiet" aria-label="Rename {pin.title}" onclick={() => rename(pin)}>Rename</button>
+            <button class="quiet" aria-label="Unpin {pin.title}" onclick={() => report(pins.remove(pin.view))}>Unpin</button>
+          {/if}
         </div>
         {#await import("../explore/Embedded.svelte") then { default: Embedded }}
           <Embedded query={pin.view} />
@@ -72,6 +75,7 @@
   .title {
     display: flex;
     align-items: center;
+    min-height: 28px;
     margin-right: -8px;
   }
   h2 {

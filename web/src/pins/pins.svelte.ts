@@ -13,7 +13,7 @@ let changeCount = 0;
 
 /** Each change names one pin, so it cannot undo that of another browser. */
 async function change(path: string, form: Record<string, string>): Promise<void> {
-  list = (await write<{ pins: Pin[] }>(path, new URLSearchParams(form)))?.pins ?? list;
+  list = (await write<{ pins: Pin[] }>(path, new URLSearchParams(form))).pins;
   changeCount++;
 }
 

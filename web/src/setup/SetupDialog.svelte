@@ -29,7 +29,6 @@
   const hasUnsavedName = $derived(name.trim() !== (stored?.name ?? "") || group.trim() !== (stored?.group ?? ""));
   const groups = $derived([...new Set(settings?.devices.map((one) => one.group))].filter(Boolean).sort(compare));
   const rules = $derived(settings?.rules.filter((rule) => showsAll || series.length === 0 || isRelated(rule)) ?? []);
-  const canChange = $derived(settings?.is_read_only === false);
 
   /** The recorder lists the series of a new rule only after a few seconds. */
   function isRelated({ name, expression }: StoredRule): boolean {
@@ -59,7 +58,7 @@
   async function change(path: string, form: Record<string, string>, done: string): Promise<boolean> {
     [error, notice] = ["", ""];
     try {
-      if (!(await write(path, new URLSearchParams(form)))) return false;
+      await write(path, new URLSearchParams(form));
     } catch (cause) {
       error = `Nothing was changed: ${(cause as Error).message}.`;
       return false;
@@ -118,13 +117,12 @@
   {:else}
     <form onsubmit={saveName}>
       <h2 id="setup-title">{shown ? `Set up ${shown.device}` : "Rules"}</h2>
-      {#if settings?.is_read_only}<p>The setting <code>http-read-only</code> allows no changes here.</p>{/if}
       {#if settings?.problem}<p role="alert">{settings.problem}</p>{/if}
       {#if shown}
         <div class="line names">
-          <label>Name <input class="field" placeholder={stored?.name ? "" : shown.device} disabled={!canChange} bind:value={name} /></label>
-          <label>Group <input class="field" placeholder={(!stored?.group && shown.group) || "such as a room"} list="setup-groups" disabled={!canChange} bind:value={group} /></label>
-          <button class="framed" disabled={!canChange}>Save name</button>
+          <label>Name <input class="field" placeholder={stored?.name ? "" : shown.device} disabled={!settings} bind:value={name} /></label>
+          <label>Group <input class="field" placeholder={(!stored?.group && shown.group) || "such as a room"} list="setup-groups" disabled={!settings} bind:value={group} /></label>
+          <button class="framed" disabled={!settings}>Save name</button>
           <datalist id="setup-groups">{#each groups as one (one)}<option value={one}></option>{/each}</datalist>
         </div>
         <h3>Rules</h3>
@@ -138,7 +136,7 @@
           </p>
           {#if rule.origin === "configuration"}
             <small>From the configuration file</small>
-          {:else if canChange}
+          {:else}
             <button type="button" class="quiet" aria-label="Change {rule.name}" onclick={() => showForm({ rule })}>Change</button>
             <button type="button" class="quiet" aria-label="Remove {rule.name}" onclick={() => removeRule(rule)}>Remove</button>
           {/if}
@@ -154,7 +152,7 @@
       <div class="actions">
         {#if settings && rules.length < settings.rules.length}<button type="button" class="quiet" onclick={() => (showsAll = true)}>Show all rules</button>{/if}
         <button type="button" onclick={() => dialog?.close()}>Close</button>
-        <button type="button" class="framed" disabled={!canChange} onclick={addRule}>Add rule</button>
+        <button type="button" class="framed" disabled={!settings} onclick={addRule}>Add rule</button>
       </div>
     </form>
   {/if}

@@ -18,7 +18,6 @@ export interface Settings {
   program: "none" | "allowed" | "excluded";
   mqtt_events: boolean;
   time_zone: string;
-  is_read_only: boolean;
   problem: string | null;
 }
 

@@ -1,0 +1,1 @@
+import{Xn as e}from"./index-C6hUVo8y.js";e();

@@ -1,1 +1,0 @@
-import{Jn as e}from"./index-ESxhgQI6.js";e();
