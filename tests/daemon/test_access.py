@@ -75,7 +75,7 @@ def write_only_token_reaches_only_its_routes(node):
     for route in [*routes, "GET /"]:
         method, path = re.sub("{.*}", "x", route).split()
         is_open = re.search(
-            "/(write|write_lp|query|ping|ready|health)$|POST.*samples", route
+            "/(write|write_lp|query|ping|ready|health|token)$|POST.*samples", route
         )
         status = server.ask(method, path, None, login(ADD)).status
         assert status not in (401, 403) if is_open else status == 403, (route, status)

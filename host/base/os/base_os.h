@@ -248,6 +248,8 @@ const char *net_address_resolve_one(const struct net_address *address,
 
 /* Whether only this machine can reach it. */
 bool net_endpoint_is_loopback(const struct net_endpoint *endpoint);
+/* Whether it is loopback, link-local, or reserved for private networks. */
+bool net_endpoint_is_private(const struct net_endpoint *endpoint);
 
 /* The numeric address of a resolved endpoint. */
 void net_endpoint_address(const struct net_endpoint *endpoint,
@@ -289,6 +291,14 @@ static inline bool shared_library_find(void *handle, const char *name,
     memcpy(out, &found, sizeof found);
     return found != NULL;
 }
+
+/* ==== Socket peer (socket_peer.c) ========================================= */
+
+/*
+ * Whether the other end of a TCP connection belongs to root or to the user of
+ * this process. False if it is remote or closed, or the system does not tell.
+ */
+bool socket_peer_is_trusted(int connection);
 
 /* ==== Status socket (status_socket.c) ===================================== */
 

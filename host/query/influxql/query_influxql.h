@@ -48,6 +48,9 @@ struct influxql_request {
      * DATABASE without a policy.
      */
     bool only_adds;
+    bool is_anonymous;  /* with it: refuses those SHOW statements too */
+    const char *scope;  /* of scope.h; or NULL */
+    const char *caller; /* the name of the token; or NULL */
     bool has_secret;    /* log_change() gets only the keywords of statements */
     bool marks_floats;  /* writes 21.0 instead of 21 */
     unsigned timeout_s; /* 0: no limit, as for any request with INTO */
@@ -64,10 +67,11 @@ struct influxql_request {
      * Optional. Gets a line before each statement that deletes rows or changes
      * a policy or continuous query, and another if that fails. If it returns
      * false, it is called again once the statement has freed its disk space.
+     * With `caller`, the line also enters the record of changes, and only that
+     * is tried again.
      */
     bool (*log_change)(const char *state, const char *line);
-    const char *origin; /* who asks, for those lines */
-    const char *caller;
+    const char *origin;  /* who asks, for those lines */
     bool records_damage; /* that it meets, in the reports of `state` */
     void *context;
 };

@@ -195,7 +195,7 @@ struct alert_journal {
 #define ALERT_MARK_MAX 30000 /* more than the listed alerts */
 #define MARK_NAME_SIZE 65
 
-/* The last keeps the name of a silence with its alert, after both have ended. */
+/* The last keeps a silence's name with its alert, after both have ended. */
 enum mark_kind { MARK_ACKNOWLEDGED, MARK_SILENCED, MARK_WAS_SILENCED };
 
 struct alert_mark {

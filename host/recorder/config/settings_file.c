@@ -217,33 +217,52 @@ static bool is_free_text(const struct setting_key *key) {
             strcmp(key->type, "path") == 0);
 }
 
+/* `words` has a space on both sides of each. Ignores case and quotes. */
+static bool is_among(const char *value, const char *words) {
+    char word[12];
+
+    value += strspn(value, "\"'");
+    (void)snprintf(word, sizeof word, " %.*s ", (int)strcspn(value, "\"'"),
+                   value);
+    for (char *at = word; *at != '\0'; at++) {
+        *at = (char)tolower((unsigned char)*at);
+    }
+    return strstr(words, word) != NULL;
+}
+
 static bool take_value(struct settings_reader *reader, const char *name,
                        char *value) {
     const struct setting_key *key = setting_key_find(name);
     const struct source_type *type =
         settings_source_type(reader->settings, name);
     bool is_flag = type != NULL && !type->has_place;
-    /* An argument that is not checked can be any text, such as a path. */
-    bool is_text = type != NULL ? !is_flag && type->check == NULL
-                                : key != NULL && is_free_text(key);
     bool is_command = key != NULL && key->is_command;
+    /* An argument that is not checked can be any text, such as a path. */
+    bool is_text = type != NULL
+                       ? !is_flag && type->check == NULL
+                       : is_command || (key != NULL && is_free_text(key));
     const char *comment = cut_comment(value, is_command);
 
     value = trim(value);
     value = is_command ? value : unquote(value);
     if (is_text && *comment != '\0' && !is_blank(*comment)) {
-        warn(reader, "the value is cut short by the comment", comment,
+        warn(reader, "the value is cut short by the comment",
+             is_command ? "***" : comment,
              "if the semicolon belongs to the value, put the whole value in "
              "quotes");
     }
     if (is_text &&
         (strstr(value, " #") != NULL || strstr(value, "\t#") != NULL)) {
-        warn(reader, "# is part of the value", value,
+        warn(reader, "# is part of the value", is_command ? "***" : value,
              "a comment after a value starts with a semicolon");
     }
-    if (is_flag && strcmp(value, "no") == 0) {
-        warn(reader, "this key enables its source whatever its value:", name,
-             "remove the section to disable the stream");
+    if (is_flag && is_among(value, " no false off 0 ")) {
+        reader->idle_line = 0; /* the section is disabled, not incomplete */
+        return true;
+    }
+    if (is_flag && *value != '\0' && !is_among(value, " yes true on 1 ")) {
+        return setting_refuse(reader->reason, "invalid value", value,
+                              "expected yes or no");
     }
     return put_key(reader, name, value);
 }

@@ -20,6 +20,7 @@
 #include "recorder_source.h"
 #include "recorder_stream.h"
 #include "rule_set.h"
+#include "secret_watch.h"
 
 struct forecast_sharing;
 
@@ -159,11 +160,11 @@ int stream_query_print(char **words);
 
 /*
  * STATE TEXT DATABASE EPOCH SECONDS POINTS read|streams|skip|write POLICY
- * PARAMETERS plain|typed add|all ORIGIN public|secret
+ * PARAMETERS plain|typed create|add|all ORIGIN public|secret SCOPE CALLER
  */
 #define INFLUXQL_PACKED_OPTION  "--influxql-msgpack"
 #define INFLUXQL_OPTION         "--influxql-json"
-#define INFLUXQL_ARGUMENT_COUNT 13
+#define INFLUXQL_ARGUMENT_COUNT 15
 
 /*
  * The same for InfluxQL. The error of a statement is in its result.
@@ -273,6 +274,7 @@ struct self_check {
     int64_t due_s;
     int64_t rules_due_s;
     uint64_t dropped_alerts;
+    struct secret_watch secrets;
     bool was_disk_low;
     bool is_open;
 };

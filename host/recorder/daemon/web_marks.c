@@ -37,9 +37,10 @@ static const struct alert *find_alert(const struct web_call *call,
         alert_list_visit_past(&store->list, match_id, &search);
         alert_list_visit_active(&store->list, match_id, &search);
     }
-    if (search.found == NULL) {
+    if (search.found == NULL || !web_covers_alert(call, search.found)) {
         http_refuse(call->exchange, 404, "alert",
                     "no such alert; use an id from GET /api/v1/alerts");
+        return NULL;
     }
     return search.found;
 }
@@ -65,18 +66,23 @@ static void on_abandoned(void *context) {
     ((struct mark_change *)context)->context = NULL;
 }
 
-/* Readers know the alert's names anyway, so hiding tokens would only leak. */
 static void describe_change(const struct web_call *call, const char *action,
                             const struct alert *alert,
                             struct mark_change *change) {
-    (void)snprintf(change->added.by, MARK_NAME_SIZE, "%s", CALLER_NAME(call));
+    (void)snprintf(change->added.by, MARK_NAME_SIZE, "%s",
+                   call->caller->token.name);
     (void)snprintf(change->line, sizeof change->line,
                    "%s at %.64s (HTTP) %s the alert on %.300s%s%.400s: %.400s",
-                   CALLER_NAME(call), http_peer(call->exchange).host, action,
-                   alert->key.stream, alert->key.series[0] != '\0' ? " " : "",
-                   alert->key.series, alert->text);
+                   call->caller->token.name, http_peer(call->exchange).host,
+                   action, alert->key.stream,
+                   alert->key.series[0] != '\0' ? " " : "", alert->key.series,
+                   alert->text);
     for (char *at = change->line; (at = strpbrk(at, "\t\r\n")) != NULL;) {
         *at = ' ';
+    }
+    /* Other roles could use the asterisks to guess a token. */
+    if (call->caller->token.role == ROLE_FULL) {
+        web_hide_tokens(call->web, change->line);
     }
 }
 

@@ -175,16 +175,17 @@ static void save_change(const struct web_call *call,
     (void)snprintf(
         line, sizeof line,
         "%s at %.64s (HTTP) changed a %s of the dashboard from %s to %s",
-        CALLER_NAME(call), http_peer(call->exchange).host,
+        call->caller->token.name, http_peer(call->exchange).host,
         is_rule ? "rule" : "name", describe_record(previous, texts[0]),
         describe_record(next, texts[1]));
     switch (dashboard_settings_change(call->web->config.dashboard, previous,
                                       next, &fault)) {
     case QRES_OK:
         web_log_line(call->web, line);
-        (void)change_record_add(
-            call->web->config.status->state,
-            &(struct change_note){wall_clock_s(), CALLER_NAME(call), line});
+        (void)change_record_add(call->web->config.status->state,
+                                &(struct change_note){wall_clock_s(),
+                                                      call->caller->token.name,
+                                                      line});
         /* A new rule starts from the stored values. */
         for (size_t i = 0; is_rule && i < set->count; i++) {
             stream_flush(&set->sources[i].stream);

@@ -31,7 +31,7 @@ bool change_notes_add(const char *state, const char *line);
 void change_notes_take(const char *state,
                        void (*log)(void *context, char *line), void *context);
 
-/* Durably appends, and drops the oldest if necessary. Returns whether it did. */
+/* Durably appends, which may drop the oldest. Returns whether it did. */
 bool change_record_add(const char *state, const struct change_note *note);
 /* Splits a line of the record. If it is malformed, changes neither argument. */
 bool change_note_parse(char *line, struct change_note *note);
