@@ -65,6 +65,7 @@ ROUTES = {
     "GET /api/v1/storage": (READ, WHOLE),
     "GET /api/v1/pins": (READ, WHOLE),
     "GET /api/v1/dashboard": (READ, WHOLE),
+    "GET /api/v1/changes": (READ, WHOLE),
     "GET /api/v1/rules/preview": (READ, WHOLE),
     "GET /api/v1/peers": (READ, WHOLE),
     "GET /api/v1/rounds": (READ, WHOLE),
