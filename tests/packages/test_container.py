@@ -364,7 +364,7 @@ def start_with_an_alert(engine: Engine) -> None:
 
 def create_token(engine: Engine) -> str:
     """A named token that can acknowledge the oven's alerts."""
-    words = "qres token create night --role operate --stream oven --state /data/state"
+    words = "qres token create night --role operate --stream oven"
     command = engine.image.command(*words.split())
     return subprocess.check_output(command, text=True, timeout=HANG_LIMIT_S).strip()
 

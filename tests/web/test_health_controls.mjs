@@ -145,10 +145,9 @@ test("a limited token gets only the pages and requests that work", () =>
     await press(row(page, "Active alerts", "thawed"), "Acknowledge");
     await shows(row(page, "Active alerts", "thawed"), "by cook");
     assert.doesNotMatch(await main.textContent(), /st07|Edit rules|Disk use|Writers|Changes|Cannot/);
-    for (const name of ["weather", "neural"]) {
-      await page.goto(`${recorder.address}#${name}?stream=kitchen`);
-      await shows(page.locator("header"), "Live");
-    }
+    await page.getByRole("link", { name: /Neural Graph/ }).click();
+    await press(page, "Live stream");
+    await shows(page.locator("header"), "Live, kitchen");
   }));
 
 test("after a crash, the full token undoes both", async () => {

@@ -64,7 +64,9 @@ test("an alert that has ended is not shown as firing", () =>
   follow(-20, async (page) => {
     await shows(row(page, "Alert from the notification"), "Rule fired");
     await shows(row(page, "Past alerts"), "Rule fired");
-    assert.doesNotMatch(await page.locator("main").textContent(), /Rule firing|Acknowledge/);
+    assert.doesNotMatch(await page.locator("main").textContent(), /Rule firing/);
+    assert.equal(await page.getByRole("button", { name: /cknowledge/ }).count(), 0);
+    await shows(row(page, "Past alerts"), /Acknowledged .* by local-admin/);
     await page.evaluate(() => (location.hash = "health?alert=0123456789abcdef"));
     await shows(page.locator("main"), "This alert is no longer stored.");
   }));

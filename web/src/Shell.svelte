@@ -7,7 +7,7 @@
   import { pages } from "./pages";
   import { setup } from "./setup/setup.svelte";
   import { theme } from "./theme.svelte";
-  import TokenButton from "./TokenButton.svelte";
+  import TokenDialog from "./TokenDialog.svelte";
   import { access } from "./writer.svelte";
   import ZonePicker from "./ZonePicker.svelte";
 
@@ -22,6 +22,8 @@
     frame.isLive || (["overview", "explore", "health", "hive"].includes(page.address) && frame.kind !== "File"),
   );
   const news = $derived(showsRecorder || connection.state === "error" ? connection.news : undefined);
+  const identity = $derived(connection.said && access.acting);
+  let showsToken = $state(false);
   const other = $derived(theme.current === "dark" ? "light" : "dark");
   /** A phone shows the swarm views only on request. */
   let showsViews = $derived(page.group === "swarm");
@@ -68,7 +70,12 @@
     <span role="status">{@render words(news)}</span>
     {#if !news}{@render words(frame)}{/if}
   </p>
-  {#if connection.said && access.acting}<TokenButton identity={access.acting} />{/if}
+  {#if identity}
+    <button class="quiet token" aria-haspopup="dialog" title="Use another token" onclick={() => (showsToken = true)}>
+      <span class="unseen">Token</span>
+      <b>{identity.name}</b> ({identity.role})
+    </button>
+  {/if}
   <ZonePicker />
   <button class="quiet" onclick={() => theme.choose(other)}>
     {other === "light" ? "Light" : "Dark"}
@@ -107,6 +114,7 @@
 {#if setup.request}
   {#await import("./setup/SetupDialog.svelte") then { default: SetupDialog }}<SetupDialog request={setup.request} />{/await}
 {/if}
+{#if identity && showsToken}<TokenDialog {identity} onclose={() => (showsToken = false)} />{/if}
 
 <style>
   :global(body) {
@@ -140,6 +148,18 @@
   .status b {
     font-weight: 400;
     color: var(--ink);
+  }
+  .token {
+    position: relative;
+    display: flex;
+    align-items: center;
+    gap: 4px;
+  }
+  .token b {
+    max-width: 16ch;
+    overflow: hidden;
+    text-overflow: ellipsis;
+    font-weight: inherit;
   }
   nav {
     grid-area: nav;
@@ -266,7 +286,13 @@
     }
     .status {
       order: 1;
-      flex-basis: 55%;
+      flex-basis: 45%;
+    }
+    .token {
+      order: 2;
+    }
+    .token b {
+      max-width: 10ch;
     }
     .name {
       width: auto;

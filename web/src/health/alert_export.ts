@@ -5,6 +5,7 @@ import { splitSeries } from "../naming";
 import type { Alerts } from "../recorder";
 import { timeCells, timeHeadings, type Cell } from "../spreadsheet";
 import { exact, some } from "../words";
+import { access } from "../writer.svelte";
 import { timestamp } from "../zone.svelte";
 import { fromAlert, groupProblems, withDatabase, type Problem } from "./alerts";
 import { alertLabel } from "./tables";
@@ -86,6 +87,7 @@ export async function tabulateAlerts(answer: Alerts, period: Period): Promise<{ 
     [`${some(problems.length, "alert")} from ${timestamp(period.from)} to ${timestamp(Math.min(period.to, now))}, exported ${timestamp(now)}.`],
     ...(answer.complete_from_ms === undefined ? [] : [[`The record is complete from ${timestamp(answer.complete_from_ms)}.`]]),
     [SCOPE],
+    ...(access.readsAll ? [] : [["The token is limited, so other streams, recording gaps and the recorder's own alerts are not listed."]]),
   ];
   return { rows: rows.map((cells) => rows[0]!.map((_, i) => cells[i])), count: problems.length, warnings };
 }

@@ -125,7 +125,7 @@ export function writerRows({ status: { writers = [] } }: Said): Row[] {
   return worstFirst(
     writers.map(({ name, last_contact_ms, address, series, max_series }): Row => {
       const isFull = max_series !== null && series >= max_series;
-      const status: Pick<Row, "states" | "label"> = isFull ? { states: ["trouble"], label: "Quota reached" } : { states: ["healthy"], label: "Has sent" };
+      const status: Pick<Row, "states" | "label"> = isFull ? { states: ["trouble"], label: "Quota reached" } : { states: ["healthy"], label: "Seen" };
       const cells = [
         last_contact_ms === null ? NOT_YET : timestamp(last_contact_ms),
         address ?? "unknown",

@@ -1,1 +1,0 @@
-import{Xn as e}from"./index-C6hUVo8y.js";e();

@@ -1,0 +1,1 @@
+import{Xn as e}from"./index-C7LoiR-2.js";e();
