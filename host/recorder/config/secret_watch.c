@@ -1,7 +1,7 @@
 /*
  * secret_watch.c: refuses or reports the exposed secrets of a recorder.
  *
- * Module: recorder/config. Spec: spec/recorder.md, "Secrets".
+ * Module: recorder/config. Spec: spec/recorder.md 9.3.
  */
 #include "secret_watch.h"
 
@@ -30,7 +30,7 @@ static bool names_secret(const struct setting_key *key) {
             key->offset % REMOTE_OPTION_COUNT == REMOTE_URL);
 }
 
-/* Leaves the first problem in `text`. A directory has a secret for each site. */
+/* Leaves the first problem in `text`. A directory has a secret per site. */
 static void examine_path(const char *path, char text[ADVICE_SIZE]) {
     struct dir_list files;
     const char *name;
@@ -77,6 +77,20 @@ static bool find_exposed(const struct settings *settings,
     return text[0] != '\0';
 }
 
+bool secrets_check_files(const struct settings *settings) {
+    char text[ADVICE_SIZE];
+    bool are_private = true;
+
+    for (const struct setting_key *key = setting_keys; key->name != NULL;
+         key++) {
+        if (names_secret(key) && find_exposed(settings, key, text)) {
+            news("%s: %s", key->name, text);
+            are_private = false;
+        }
+    }
+    return are_private;
+}
+
 bool secrets_read_token(const char *path, char *token, size_t size_max) {
     size_t size = 0;
     int result =
@@ -100,14 +114,6 @@ bool secrets_read_token(const char *path, char *token, size_t size_max) {
 
 /* ---- servers ------------------------------------------------------------ */
 
-static struct clear_login login_of(const char *scheme,
-                                   struct mqtt_broker server) {
-    bool is_clear = server.credentials_file != NULL && !server.url.is_secure &&
-                    !server.url.accepts_clear_text;
-
-    return (struct clear_login){is_clear ? scheme : NULL, server.url.address};
-}
-
 /* The broker, the forwarding targets, then the remotes. False at the end. */
 static bool get_login(const struct settings *settings, size_t index,
                       struct clear_login *login) {
@@ -118,15 +124,12 @@ static bool get_login(const struct settings *settings, size_t index,
     *login = (struct clear_login){.scheme = NULL};
     if (index == 0) {
         if (settings->mqtt.url != NULL) {
-            *login = login_of("mqtt", settings_mqtt_broker(settings));
+            *login = clear_login_of("mqtt", settings_mqtt_broker(settings));
         }
         return true;
     }
     if (--index < settings->forward.count) {
-        const struct forward_target *target = &settings->forward.targets[index];
-
-        *login = login_of(forward_target_url(target).is_mqtt ? "mqtt" : "http",
-                          forward_target_server(target));
+        *login = forward_target_login(&settings->forward.targets[index]);
         return true;
     }
     for (; index > settings->forward.count && remote != NULL; index--) {
@@ -139,18 +142,11 @@ static bool get_login(const struct settings *settings, size_t index,
     return remote != NULL;
 }
 
-bool secrets_check(const struct settings *settings, char reason[REASON_SIZE]) {
+bool secrets_check_logins(const struct settings *settings,
+                          char reason[REASON_SIZE]) {
     struct clear_login login;
     struct fault fault = {0};
-    char text[ADVICE_SIZE];
 
-    for (const struct setting_key *key = setting_keys; key->name != NULL;
-         key++) {
-        if (names_secret(key) && find_exposed(settings, key, text)) {
-            (void)snprintf(reason, REASON_SIZE, "%s: %s", key->name, text);
-            return false;
-        }
-    }
     for (size_t i = 0; get_login(settings, i, &login); i++) {
         if (clear_login_resolve(&login, &fault) != QRES_OK) {
             (void)snprintf(reason, REASON_SIZE, "%s", fault.reason);
