@@ -86,6 +86,16 @@ static void describe_change(const struct web_call *call, const char *action,
     }
 }
 
+/* The list of alerts bounds the third kind, which users cannot undo. */
+static bool has_room(const struct alert_marks *marks) {
+    size_t count = 0;
+
+    for (size_t i = 0; i < marks->count; i++) {
+        count += marks->items[i].kind != MARK_WAS_SILENCED;
+    }
+    return count < ALERT_MARK_MAX;
+}
+
 /* Replies when it is durable. A negative time removes an acknowledgement. */
 static void save_mark(const struct web_call *call, const char *action,
                       const struct alert *alert, enum mark_kind kind,
@@ -97,7 +107,7 @@ static void save_mark(const struct web_call *call, const char *action,
     if (change != NULL && time_s < 0) {
         (void)ARRAY_PUSH(&change->removed, alert_id(alert));
     } else if (change != NULL &&
-               (time_s == 0 || hook->alerts.marks.count < ALERT_MARK_MAX)) {
+               (time_s == 0 || has_room(&hook->alerts.marks))) {
         change->added = (struct alert_mark){
             .kind = kind, .time_s = time_s, .alert = alert_copy(alert)};
     }
