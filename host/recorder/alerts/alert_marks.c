@@ -177,13 +177,14 @@ int alert_marks_parse(struct alert_marks *marks,
             *name++ = '\0';
             (void)snprintf(mark.by, sizeof mark.by, "%s", name);
         }
-        for (unsigned kind = 0; kind <= MARK_WAS_SILENCED; kind++) {
-            if (strcmp(line, mark_names[kind]) == 0 &&
-                scalar_parse_integer(fields[1], 0, ALERT_TIME_MAX_S,
-                                     &mark.time_s)) {
-                mark.kind = (enum mark_kind)kind;
-                RETURN_IF_ERROR(put_mark(marks, mark));
-            }
+        while (mark.kind < MARK_WAS_SILENCED &&
+               strcmp(line, mark_names[mark.kind]) != 0) {
+            mark.kind++;
+        }
+        if (strcmp(line, mark_names[mark.kind]) == 0 &&
+            scalar_parse_integer(fields[1], 0, ALERT_TIME_MAX_S,
+                                 &mark.time_s)) {
+            RETURN_IF_ERROR(put_mark(marks, mark));
         }
     }
     return QRES_OK;
