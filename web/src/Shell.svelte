@@ -7,12 +7,14 @@
   import { pages } from "./pages";
   import { setup } from "./setup/setup.svelte";
   import { theme } from "./theme.svelte";
-  import TokenPrompt from "./TokenPrompt.svelte";
+  import TokenDialog from "./TokenDialog.svelte";
+  import { access } from "./writer.svelte";
   import ZonePicker from "./ZonePicker.svelte";
 
   /** Without a page in the address: Overview for a recorder, and Explore for files. */
   let home = $state<string>();
-  const named = $derived(pages.find((one) => one.address === address.page));
+  const offered = $derived(pages.filter((one) => access.readsAll || !one.showsWholeRecorder));
+  const named = $derived(offered.find((one) => one.address === address.page));
   const page = $derived(named ?? pages.find((one) => one.address === (home ?? "explore"))!);
   const alerts = $derived(connection.state === "live" ? activeAlerts(connection.said!) : []);
   /** Samples, files and simulations are never "Live". */
@@ -20,6 +22,8 @@
     frame.isLive || (["overview", "explore", "health", "hive"].includes(page.address) && frame.kind !== "File"),
   );
   const news = $derived(showsRecorder || connection.state === "error" ? connection.news : undefined);
+  const identity = $derived(connection.said && access.acting);
+  let showsToken = $state(false);
   const other = $derived(theme.current === "dark" ? "light" : "dark");
   /** A phone shows the swarm views only on request. */
   let showsViews = $derived(page.group === "swarm");
@@ -37,7 +41,7 @@
 {/snippet}
 
 {#snippet links(group: string)}
-  {#each pages.filter((one) => one.group === group) as one (one.address)}
+  {#each offered.filter((one) => one.group === group) as one (one.address)}
     <li>
       <a href={address.linkTo(one.address)} aria-current={one === page && (named || home) ? "page" : undefined}>
         {one.name}
@@ -66,6 +70,12 @@
     <span role="status">{@render words(news)}</span>
     {#if !news}{@render words(frame)}{/if}
   </p>
+  {#if identity}
+    <button class="quiet token" aria-haspopup="dialog" title="Use another token" onclick={() => (showsToken = true)}>
+      <span class="unseen">Token</span>
+      <b>{identity.name}</b> ({identity.role})
+    </button>
+  {/if}
   <ZonePicker />
   <button class="quiet" onclick={() => theme.choose(other)}>
     {other === "light" ? "Light" : "Dark"}
@@ -104,7 +114,7 @@
 {#if setup.request}
   {#await import("./setup/SetupDialog.svelte") then { default: SetupDialog }}<SetupDialog request={setup.request} />{/await}
 {/if}
-<TokenPrompt />
+{#if identity && showsToken}<TokenDialog {identity} onclose={() => (showsToken = false)} />{/if}
 
 <style>
   :global(body) {
@@ -138,6 +148,18 @@
   .status b {
     font-weight: 400;
     color: var(--ink);
+  }
+  .token {
+    position: relative;
+    display: flex;
+    align-items: center;
+    gap: 4px;
+  }
+  .token b {
+    max-width: 16ch;
+    overflow: hidden;
+    text-overflow: ellipsis;
+    font-weight: inherit;
   }
   nav {
     grid-area: nav;
@@ -264,7 +286,13 @@
     }
     .status {
       order: 1;
-      flex-basis: 100%;
+      flex-basis: 45%;
+    }
+    .token {
+      order: 2;
+    }
+    .token b {
+      max-width: 10ch;
     }
     .name {
       width: auto;

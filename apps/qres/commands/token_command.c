@@ -10,6 +10,7 @@
 
 #include "base_json.h"
 #include "base_os.h"
+#include "change_notes.h"
 #include "options.h"
 #include "replica_backup.h"
 #include "row_delivery.h"
@@ -174,7 +175,9 @@ static int require_access(const char *state, int mode, struct fault *fault) {
 static int run_token_action(const struct options *options, char *state,
                             struct token *token, struct fault *fault) {
     const char *action = options->operands[0];
+    char origin[CHANGE_ORIGIN_SIZE];
 
+    change_notes_origin("qres token", origin);
     if (strcmp(action, "create") == 0) {
         RETURN_IF_ERROR(create_state(state, fault));
     }
@@ -189,6 +192,10 @@ static int run_token_action(const struct options *options, char *state,
     RETURN_IF_ERROR(strcmp(action, "create") == 0
                         ? create_token(options, state, token, fault)
                         : token_revoke(state, options->operands[1], fault));
+    if (!change_notes_add(state, STATE_PATH("%s %sd the token %s", origin,
+                                            action, options->operands[1]))) {
+        say("warning: the disk is too full for the record of changes");
+    }
     row_delivery_notify(state);
     return QRES_OK;
 }

@@ -67,6 +67,8 @@ struct influxql_request {
      * Optional. Gets a line before each statement that deletes rows or changes
      * a policy or continuous query, and another if that fails. If it returns
      * false, it is called again once the statement has freed its disk space.
+     * With `caller`, the line also enters the record of changes, and only that
+     * is tried again.
      */
     bool (*log_change)(const char *state, const char *line);
     const char *origin;  /* who asks, for those lines */

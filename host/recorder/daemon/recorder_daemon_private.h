@@ -418,6 +418,7 @@ void web_write_mark_metrics(const struct web *web, FILE *out);
 
 /* web_settings.c */
 web_writer web_write_dashboard_settings;
+web_writer web_write_changes;
 web_page web_put_rule;
 web_page web_remove_rule;
 web_page web_preview_rule;

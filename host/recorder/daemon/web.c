@@ -103,6 +103,7 @@ static const struct route {
      .kind = HTTP_WRITE},
     {HTTP_GET, "/api/v1/dashboard", RIGHT_READ,
      .write = web_write_dashboard_settings},
+    {HTTP_GET, "/api/v1/changes", RIGHT_READ, .write = web_write_changes},
     {HTTP_POST, "/api/v1/rules", RIGHT_FULL, .page = web_put_rule,
      .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v1/rules/remove", RIGHT_FULL, .page = web_remove_rule,

@@ -95,6 +95,7 @@ void web_write_streams(const struct web_call *call, struct json *json) {
 
 void web_write_token(const struct web_call *call, struct json *json) {
     token_write_json(&call->caller->token, json);
+    json_bool(json, "is_read_only", call->web->config.settings->http_read_only);
 }
 
 static void write_member_list(const struct web_call *call, const char *key,
