@@ -514,9 +514,8 @@ const struct setting_key setting_keys[] = {
     {"write-token-file", "FILE", TOPIC_HTTP, TEXT("path"), OF(write_token_file),
      .help = "also accept the token in FILE, but only to add rows and create "
              "missing databases; requires --token-file",
-     .details =
-         "Give it to devices. See "
-         "[Tokens](../guides/access.md#use-token-files)."},
+     .details = "Give it to devices. See "
+                "[Tokens](../guides/access.md#use-token-files)."},
     {"acknowledge", "WHEN", TOPIC_HTTP, TEXT("name"), OF(acknowledge),
      .choices = "synced early", .initial = "synced", .is_quiet = true,
      .help = "when to acknowledge HTTP writes: synced (once they are durable) "

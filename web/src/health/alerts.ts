@@ -57,13 +57,17 @@ const SERVICES: Record<string, string> = { "broker-lost": "MQTT broker", "forwar
 
 /** By the cause of an `unprotected` alert, up to its colon. A name may follow. */
 const CAUSES: Record<string, string> = {
+  "clear-text": "Credentials",
   disk: "Disk space",
   gap: "Recording",
   heartbeat: "Heartbeat",
   limit: "Limit",
   reload: "Configuration",
   rule: "Rule",
+  secret: "Secret in",
   target: "Notifications to",
+  "token-file": "Token files",
+  tokens: "Tokens",
   uplink: "Radio sensors",
 };
 

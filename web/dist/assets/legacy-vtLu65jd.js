@@ -1,1 +1,0 @@
-import{Xn as e}from"./index-C7LoiR-2.js";e();
