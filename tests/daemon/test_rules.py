@@ -475,7 +475,7 @@ def names_outlast_their_alerts_and_silences(node):
     changes = server.ask("GET", "/api/v1/changes").json()["changes"]
     expect([(each["by"], each["text"].split(": hot: ")[0]) for each in changes], [
         (admin, f"{admin} at 127.0.0.1 (HTTP) {action} the alert on k t{{d=a}}")
-        for action in ("acknowledged", "silenced for 7200 s", "ended the silence of",
+        for action in ("acknowledged", "silenced for 2 h 0 min", "ended the silence of",
                        "unacknowledged")])
     node.hear(server.process, "unacknowledged the alert on k")
     server.stop()

@@ -90,6 +90,8 @@ def mistakes_change_nothing(node):
         done = token_command(node, *words.split())
         assert done.returncode in (2, 3) and not done.stdout, (words, done)
         assert reason in done.stderr and token not in done.stderr, (words, done)
+    done = run_program("qres", "token", "create", "b", "--role=read", f"--state={node.folder}")
+    assert done.returncode == 3 and not (node.folder / "tokens").exists(), done
     assert list(listed(node)) == ["a"] and listed(node)["a"]["role"] == "read"
 
 
@@ -161,7 +163,7 @@ def tokens_survive_a_kill_and_a_restore(node):
     (node.folder / "other").mkdir()
     with Node(node.folder / "other") as other:
         done = run_program("qres", "restore", "--state", other.state, backup)
-        assert done.returncode == 0, done.stderr
+        assert done.returncode == 0 and "revoked since" in done.stderr, done.stderr
         for each in node, other:
             site = TokenSite(each, "--token-always", "yes")
             found = [site.put(token, "m v=1").status for token in (kept, lost, None)]
@@ -315,20 +317,54 @@ def limited_writer_reaches_only_its_streams(node):
     token = create(node, "w", "write", "--database", "plant", "--stream", "a b")
     response = site.put(token, "a\\ b v=1\nab v=2\na\\ b.text v=3")
     assert response.status == 400 and "dropped=2" in response.text, response.text
-    for database in "", "other":
-        assert site.put(token, "a\\ b v=4", database).status == 403
+    assert site.put(token, "a\\ b v=4", "other").status == 403
+    assert site.put(token, "a\\ b v=5 5", "").status == 204
+    two = create(node, "two", "write", "--database", "plant", "--database", "spare")
+    assert "add db=NAME" in site.put(two, "a\\ b v=6", "").text
     assert site.values(None, "SHOW DATABASES") == [["plant"]]
-    assert [row[1] for row in site.values(None, "SELECT v FROM /.*/")] == [1]
+    assert [row[1] for row in site.values(None, "SELECT v FROM /.*/")] == [5, 1]
 
 
-def limited_gateway_forwards_to_its_database(node):
+def gateway_changes_its_token_without_loss(node):
     centre = Site(node, "centre").start()
-    token = create(centre.node, "north", "write", "--database=plant", "--max-series=3")
-    login_file = "--forward-credentials-file", secret_file(node, "login", token)
-    north = Site(node, "north", *forward(f"{centre.url}/write?db=plant", *login_file))
-    north.start().put(rows("m", 0, 5))
-    north.wait(rejected=2)
-    assert column(centre.node, "m@plant@autogen", "site") == ["north"] * 3
+
+    def replace_token(*limits):
+        token_command(centre.node, "revoke", "north")
+        token = create(centre.node, "north", "write", *limits)
+        os.replace(secret_file(node, "new", token), node.folder / "login")
+
+    def problems():
+        return [each["cause"] for each in centre.status()["unprotected"]]
+
+    replace_token("--max-series=3")
+    login_file = "--forward-credentials-file", str(node.folder / "login")
+    north = Site(node, "north", *forward(centre.url, *login_file)).start()
+    north.put(rows("m", 0, 3))
+    north.wait(sent=3)
+    north.put(rows("m", 3, 5))
+    north.wait(sent=3, problem="quota of 3 series")
+    assert problems() == ["limit:quota north"]
+    replace_token("--stream=other")
+    assert problems() == []
+    north.wait(sent=3, problem="does not cover the stream m")
+    replace_token("--stream=m", "--max-series=3")
+    north.wait(sent=5, rejected=0, kind="qresd")
+    assert centre.status()["writers"][-1]["series"] == 2
+    replace_token("--database=plant")
+    north.put(rows("m", 5, 6))
+    north.wait(sent=6, rejected=0)
+    assert sorted(column(centre.node, "m", "n")) == list("01234")
+    assert column(centre.node, "m@plant@autogen", "n") == ["5"]
+
+
+def series_count_again_after_a_restart(node):
+    token = create(node, "north", "write", "--max-series", "3")
+    for _ in range(2):
+        site = TokenSite(node)
+        assert site.put(token, rows("m", 0, 3)).status == 204
+        assert site.writer("north")["series"] == 3
+        assert site.put(token, rows("m", 3, 4)).status == 400
+        node.crash(site.process)
 
 
 # Local users
@@ -429,7 +465,8 @@ CASES = (
     refused_rows_end_no_alert_of_a_shared_stream,
     quota_spares_other_writers,
     limited_writer_reaches_only_its_streams,
-    limited_gateway_forwards_to_its_database,
+    gateway_changes_its_token_without_loss,
+    series_count_again_after_a_restart,
     other_users_only_send_rows,
     closed_socket_is_not_roots,
     unknown_user_is_another_user,

@@ -445,7 +445,7 @@ def show_settings(*words: str) -> str:
 def refuses_what_its_preset_excludes() -> None:
     secure = ("--preset", "high-security", "--stdin", "x", "--http", "0")
     for words, wanted in ((("--preset", "safe", "--stdin", "x"), "invalid preset value"),
-                          (secure, "token-always requires a token-file"),
+                          (secure, "token-always, so a token-file is required"),
                           ((*secure, "--token-always", "no", "--post", "box"),
                            "post cannot be combined with http-read-only"),
                           (("--masked", "yes", "--stdin", "x"), "require a swarm")):

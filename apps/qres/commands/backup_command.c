@@ -89,6 +89,11 @@ static enum exit_code run_backup_request(const struct backup_request *request,
     if (!is_quiet) {
         print_backup_report(&report, target);
     }
+    if (restores && platform_exists(STATE_PATH("%s/tokens", target))) {
+        say("the tokens of the backup are valid again, including any that were "
+            "revoked since; check them with `qres token list --state %s`",
+            SHELL_WORD(target));
+    }
     return report.problem_count != 0 && !request->accepts_problems
                ? EXIT_CODE_NO
                : EXIT_CODE_DONE;

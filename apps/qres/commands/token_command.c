@@ -11,7 +11,9 @@
 #include "base_json.h"
 #include "base_os.h"
 #include "change_notes.h"
+#include "directories.h"
 #include "options.h"
+#include "release_guard.h"
 #include "replica_backup.h"
 #include "row_delivery.h"
 #include "state_file.h"
@@ -108,10 +110,10 @@ static enum exit_code check_token_usage(const struct options *options) {
         return say_usage("token", "expected create NAME, list or revoke NAME");
     }
     if (!lists && !token_name_is_valid(options->operands[1])) {
-        return say_usage("token",
-                         "invalid or reserved name: expected up to 64 ASCII "
-                         "letters, digits and . _ @ -, not the token itself or "
-                         "the setting of a token file");
+        return say_usage(
+            "token", "invalid or reserved name: expected up to 64 ASCII "
+                     "letters, digits and . _ @ -, not the token itself; to "
+                     "revoke a token file, replace its content and reload");
     }
     if (creates && options->role == 0) {
         return say_usage("token", "create requires --role write, read, "
@@ -150,10 +152,30 @@ static enum exit_code build_scope(const struct options *options,
     return EXIT_CODE_DONE;
 }
 
+/* Whether it has files, but none that a recorder or this command creates. */
+static bool is_other_directory(const char *state) {
+    struct dir_list files;
+    const char *name;
+    bool has_files = false;
+
+    (void)dir_list_open(&files, state);
+    while ((name = dir_list_next(&files)) != NULL) {
+        has_files |= name[0] != '.' && strcmp(name, "lost+found") != 0;
+    }
+    dir_list_close(&files);
+    return has_files && !state_has_recordings(state) &&
+           !platform_exists(STATE_PATH(TOKENS_PATH, state));
+}
+
 /* Below a user's directory, it is for that user's recorder, even with sudo. */
 static int create_state(const char *state, struct fault *fault) {
     struct stat parent;
 
+    if (is_other_directory(state)) {
+        return fault_set(
+            fault, QRES_E_FOUND,
+            "not the state directory of a recorder; select one with --state");
+    }
     if (access(state, F_OK) != 0 && errno == ENOENT &&
         state_folder_create(state, fault) == QRES_OK && geteuid() == 0 &&
         stat(STATE_PATH("%s/..", state), &parent) == 0) {
@@ -170,6 +192,20 @@ static int require_access(const char *state, int mode, struct fault *fault) {
                      errno == EACCES
                          ? "run the command with sudo"
                          : "select the recorder's directory with --state");
+}
+
+/* A revocation leaves `token` without a name. */
+static char *describe_change(const char *origin, const char *name,
+                             const struct token *token, char *out) {
+    if (token->name[0] == '\0') {
+        return state_path(out, "%s revoked the token %s", origin, name);
+    }
+    return state_path(
+        out, "%s created the token %s with role=%s%.1000s%s", origin, name,
+        token_role_names[token->role], token->scope,
+        token->max_series != 0
+            ? STATE_PATH(" max-series=%u", (unsigned)token->max_series)
+            : "");
 }
 
 static int run_token_action(const struct options *options, char *state,
@@ -192,8 +228,9 @@ static int run_token_action(const struct options *options, char *state,
     RETURN_IF_ERROR(strcmp(action, "create") == 0
                         ? create_token(options, state, token, fault)
                         : token_revoke(state, options->operands[1], fault));
-    if (!change_notes_add(state, STATE_PATH("%s %sd the token %s", origin,
-                                            action, options->operands[1]))) {
+    if (!change_notes_add(state,
+                          describe_change(origin, options->operands[1], token,
+                                          (char[STATE_PATH_SIZE]){0}))) {
         say("warning: the disk is too full for the record of changes");
     }
     row_delivery_notify(state);

@@ -144,7 +144,7 @@ static struct http_caller *find_holder(const struct http_visitor *visitor,
     struct http_caller *caller = NULL;
 
     for (size_t i = 0; i < sizeof secrets / sizeof *secrets; i++) {
-        if (caller == NULL && secrets[i] != NULL) {
+        if (caller == NULL && secrets[i] != NULL && secrets[i][0] != '\0') {
             caller = site->find_caller(site->context, secrets[i]);
         }
     }

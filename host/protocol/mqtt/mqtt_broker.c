@@ -98,10 +98,11 @@ int mqtt_credentials_read(struct mqtt_credentials *credentials,
         return refuse_file("credentials file", path, fault);
     }
     if (result != QRES_OK || !mqtt_credentials_parse(credentials, size)) {
-        return fault_set(fault, QRES_E_DATA,
-                         "invalid credentials file %.90s: expected one line "
-                         "USER:PASSWORD, or the two on separate lines",
-                         path);
+        return fault_set(
+            fault, QRES_E_DATA,
+            "invalid credentials file %.90s: expected one line "
+            "USER:PASSWORD, the two on separate lines, or an HTTP token",
+            path);
     }
     return QRES_OK;
 }

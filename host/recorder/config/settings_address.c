@@ -4,6 +4,7 @@
  * Module: recorder/config.
  */
 #include "settings.h"
+#include "input.h"
 #include "source_type.h"
 #include "state_file.h"
 #include "token_table.h"
@@ -84,12 +85,12 @@ bool settings_resolve_http(const struct settings *settings,
     net_endpoint_address(endpoint, &numeric);
     (void)snprintf(
         reason, REASON_SIZE,
-        is_loopback
-            ? "http: token-always requires a token-file or "
-              "`qres token create`, even on the loopback address %.63s"
-            : "http: %.63s is not a loopback address, so a "
-              "token-file is required, or a token from `qres token create`",
-        numeric.host);
+        "http: %.63s %s, so a token-file is required, or a token from "
+        "`qres token create NAME --role full%s%.200s`",
+        numeric.host,
+        is_loopback ? "has token-always" : "is not a loopback address",
+        settings->state != NULL ? " --state " : "",
+        settings->state != NULL ? SHELL_WORD(settings->state) : "");
     return false;
 }
 

@@ -244,6 +244,9 @@ void uplink_status_write_metrics(const struct source_set *set, FILE *out);
 
 /* What the pages of the recorder share. */
 
+/* The name of a token's limit, which unprotected_limit() does not truncate. */
+#define QUOTA_LIMIT_FORMAT "quota %.27s"
+
 /* The holder of a token, or local users without one. */
 struct web_caller {
     struct http_caller http; /* first, so that the pointers convert */

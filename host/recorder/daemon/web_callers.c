@@ -71,6 +71,11 @@ static void apply_tokens(struct web *web, const struct token_table *table) {
         if (!each->http.is_revoked && token_name_is_valid(each->token.name) &&
             !has_token(table, &each->token)) {
             http_revoke(web->server, &each->http);
+            unprotected_end(
+                web->config.hook,
+                STATE_PATH(LIMIT_PREFIX QUOTA_LIMIT_FORMAT, each->token.name),
+                "The quota no longer applies", "the token %s was revoked",
+                each->token.name);
         }
     }
     for (size_t i = 0; i < table->count; i++) {

@@ -67,6 +67,54 @@ struct web_write {
     unsigned listed_count;
 };
 
+/* ---- databases ---------------------------------------------------------- */
+
+/* Sets `name` if the scope has exactly one database. */
+static bool find_only_database(const char *scope,
+                               char name[DATABASE_NAME_SIZE]) {
+    return scope_next(&scope, SCOPE_DATABASE, name) &&
+           !scope_limits(scope, SCOPE_DATABASE);
+}
+
+/* False after refusing the request. A bucket is DATABASE[/POLICY]. */
+static bool select_database(const struct web_call *call, uint32_t *writer) {
+    const struct http_request *request = call->request;
+    const char *scope = call->caller->token.scope;
+    const char *database = web_influx_parameter(request, "db");
+    const char *policy = web_influx_parameter(request, "rp");
+    const char *bucket = web_influx_parameter(request, "bucket");
+    char name[DATABASE_NAME_SIZE]; /* if truncated, it is still too long */
+    struct fault fault = {0};
+
+    if (bucket[0] != '\0' && strcmp(request->path, "/api/v2/write") == 0) {
+        size_t size = strcspn(bucket, "/");
+
+        (void)snprintf(name, sizeof name, "%.*s", (int)size, bucket);
+        database = name;
+        policy = bucket + size + (bucket[size] == '/');
+    } else if (database[0] == '\0' && find_only_database(scope, name)) {
+        database = name;
+    }
+    if (!scope_has_database(scope, database)) {
+        http_refuse(
+            call->exchange, 403, "scope",
+            database[0] == '\0'
+                ? "this token has several databases; add db=NAME to the URL"
+                : SCOPE_REFUSAL);
+    } else if (database_routes_select(call->web->config.status->set->routes,
+                                      database, policy, writer,
+                                      &fault) == QRES_OK) {
+        return true;
+    } else if (fault.result == QRES_E_LIMIT) {
+        unprotected_limit(call->web->config.hook, "databases", "HTTP",
+                          fault.reason);
+        http_refuse(call->exchange, 400, "invalid", fault.reason);
+    } else {
+        http_refuse(call->exchange, 503, "unwritten", fault.reason);
+    }
+    return false;
+}
+
 /* ---- quotas ------------------------------------------------------------- */
 
 /* Until end_charging(), new series count against the caller's quota. */
@@ -80,7 +128,8 @@ static void end_charging(struct web *web, struct web_caller *caller) {
         char name[sizeof "quota " + TOKEN_NAME_SIZE];
 
         caller->series.has_refused = false;
-        (void)snprintf(name, sizeof name, "quota %s", caller->token.name);
+        (void)snprintf(name, sizeof name, QUOTA_LIMIT_FORMAT,
+                       caller->token.name);
         unprotected_limit(web->config.hook, name, caller->token.name,
                           "this token has reached its quota of series, so its "
                           "further series are refused or not checked; remove "
@@ -109,13 +158,9 @@ static void answer(void *context, const char *site, struct qres_cell reply) {
     }
 }
 
-static bool is_restricted(const struct token *token) {
-    return scope_is_limited(token->scope) || token->max_series != 0;
-}
-
 /*
- * Announces the receiver; true if this write is a request for it. A batch has
- * no database and is stored whole, so restricted tokens send line protocol.
+ * Announces the receiver; true if this write is a request for it. Its rows go
+ * to shared streams, unless the token is limited to databases.
  */
 static bool web_forward_take(const struct web_call *call) {
     static const char problem[] =
@@ -124,21 +169,19 @@ static bool web_forward_take(const struct web_call *call) {
     struct http_exchange *exchange = call->exchange;
     struct forward_receiver *receiver =
         call->web->config.status->receiving->receiver;
-    const struct reply_route route = {.send = answer, .context = exchange};
+    struct reply_route route = {.send = answer,
+                                .context = exchange,
+                                .scope = call->caller->token.scope};
     const struct qres_cell body = {request->body, request->body_size};
     struct forward_request message;
     struct pending_reply *pending;
 
-    if (!is_restricted(&call->caller->token)) {
-        http_add_header(exchange, FORWARD_HTTP_HEADER, "1");
-    }
+    http_add_header(exchange, FORWARD_HTTP_HEADER, "1");
     if (strcmp(request->type, FORWARD_HTTP_TYPE) != 0) {
         return false;
     }
-    if (is_restricted(&call->caller->token)) {
-        http_refuse(exchange, 403, "scope",
-                    "a token with limits can forward only line protocol; "
-                    "remove forward-kind, or use a token without limits");
+    if (scope_limits(route.scope, SCOPE_DATABASE) &&
+        !select_database(call, &route.writer)) {
         return true;
     }
     if (!forward_request_read(&message, body) ||
@@ -507,40 +550,6 @@ void web_ingest_advance(struct web *web) {
 
 /* ---- requests ----------------------------------------------------------- */
 
-/* False after refusing the request. A bucket is DATABASE[/POLICY]. */
-static bool select_database(struct web_write *write,
-                            const struct http_request *request) {
-    const char *database = web_influx_parameter(request, "db");
-    const char *policy = web_influx_parameter(request, "rp");
-    const char *bucket = web_influx_parameter(request, "bucket");
-    char name[DATABASE_NAME_SIZE]; /* if truncated, it is still too long */
-    struct fault fault = {0};
-
-    if (bucket[0] != '\0' && strcmp(request->path, "/api/v2/write") == 0) {
-        size_t size = strcspn(bucket, "/");
-
-        (void)snprintf(name, sizeof name, "%.*s", (int)size, bucket);
-        database = name;
-        policy = bucket + size + (bucket[size] == '/');
-    }
-    if (!scope_has_database(write->caller->token.scope, database)) {
-        refuse(write, 403, "scope", SCOPE_REFUSAL);
-        return false;
-    }
-    if (database_routes_select(write->web->config.status->set->routes, database,
-                               policy, &write->writer, &fault) == QRES_OK) {
-        return true;
-    }
-    if (fault.result == QRES_E_LIMIT) {
-        unprotected_limit(write->web->config.hook, "databases", "HTTP",
-                          fault.reason);
-        refuse(write, 400, "invalid", fault.reason);
-    } else {
-        refuse(write, 503, "unwritten", fault.reason);
-    }
-    return false;
-}
-
 /* NULL after refusing the request. It has room for one mark. */
 static struct web_write *begin_write(const struct web_call *call) {
     struct web_write *write = calloc(1, sizeof *write);
@@ -568,6 +577,7 @@ static void begin_slices(const struct web_call *call, int64_t precision_ns,
     bool is_import =
         strcmp(web_influx_parameter(call->request, "history"), "yes") == 0;
     struct web_write *write;
+    uint32_t writer = 0;
 
     /* Imported series do not become active, so no quota would count them. */
     if (is_import && call->caller->token.max_series != 0) {
@@ -583,8 +593,9 @@ static void begin_slices(const struct web_call *call, int64_t precision_ns,
                 : "too many rows are waiting for the disk; retry later");
         return;
     }
-    write = begin_write(call);
-    if (write != NULL && select_database(write, call->request)) {
+    write = select_database(call, &writer) ? begin_write(call) : NULL;
+    if (write != NULL) {
+        write->writer = writer;
         write->body = http_take_body(call->exchange);
         write->body_size = write->body.size;
         write->rest = qres_buffer_view(&write->body);

@@ -158,8 +158,9 @@ void web_silence(const struct web_call *call) {
     }
     alert = find_alert(call, true);
     if (alert != NULL) {
-        (void)snprintf(action, sizeof action, "silenced for %" PRIu64 " s",
-                       length_s);
+        (void)snprintf(
+            action, sizeof action, "silenced for %s",
+            alert_duration((int64_t)length_s, (char[ALERT_DURATION_SIZE]){0}));
         save_mark(call, action, alert, MARK_SILENCED,
                   wall_clock_s() + (int64_t)length_s);
     }

@@ -156,6 +156,23 @@ static int reserve_receipt(struct forward_receiver *receiver,
     return add_receipt(receiver, forward_receipt_of(&request, wall_clock_s()));
 }
 
+/* Unlike max-series, which only limits the checks, a quota holds rows back. */
+static int check_quota(struct stream *stream, const struct row_batch *batch,
+                       struct fault *fault) {
+    const struct series_budget *quota = stream->config.budget->writer;
+    struct series_trial trial;
+    int result;
+
+    if (quota == NULL || quota->max == UINT32_MAX) {
+        return QRES_OK;
+    }
+    series_trial_begin(&trial, stream);
+    trial.budget.max = UINT32_MAX;
+    result = row_batch_visit(batch, series_trial_put, &trial, fault);
+    series_index_free(&trial.added);
+    return result;
+}
+
 static int store_rows(struct forward_receiver *receiver,
                       const struct forward_request *request,
                       const struct forward_receipt *receipt,
@@ -169,6 +186,9 @@ static int store_rows(struct forward_receiver *receiver,
             fault_set(fault, result, "the rows of the batch are malformed");
     } else if (result == QRES_OK) {
         result = forward_rows_batch(&rows, request->site, &batch, fault);
+    }
+    if (result == QRES_OK) {
+        result = check_quota(stream, &batch, fault);
     }
     if (result == QRES_OK) {
         result = reserve_receipt(receiver, *request);
@@ -223,8 +243,18 @@ static int take_batch(struct forward_receiver *receiver,
     if (load_receipts(receiver, fault) != QRES_OK) {
         return QRES_E_IO;
     }
-    reply->stream =
-        source_set_stream(receiver->set, NULL, 0, request->measurement, fault);
+    if (!scope_has_measurement(reply->route.scope, request->measurement)) {
+        return fault_set(fault, QRES_E_STATE,
+                         "the token does not cover the stream %.*s; use one "
+                         "that does, or stop forwarding that stream",
+                         (int)(request->measurement.size < 80
+                                   ? request->measurement.size
+                                   : 80),
+                         (const char *)request->measurement.text);
+    }
+    receiver->set->row_width = 1;
+    reply->stream = source_set_stream(receiver->set, NULL, reply->route.writer,
+                                      request->measurement, fault);
     if (reply->stream == NULL) {
         check_refused_rows(receiver->set, request);
         return fault->result != QRES_OK ? fault->result : QRES_E_STATE;
@@ -266,6 +296,7 @@ struct pending_reply *
 forward_receiver_take(struct forward_receiver *receiver,
                       const struct forward_request *request,
                       const struct reply_route *route) {
+    const struct series_budget *quota = receiver->set->budget.writer;
     struct pending_reply reply = {.route = *route};
     struct fault fault = {0};
     int result;
@@ -293,7 +324,9 @@ forward_receiver_take(struct forward_receiver *receiver,
             receiver, request->site,
             "the batch exceeds a log record; the sender will halve it");
         route->send(route->context, reply.site, (struct qres_cell){0});
-    } else if (result == QRES_E_DATA || result == QRES_E_LIMIT) {
+    } else if (result == QRES_E_DATA ||
+               (result == QRES_E_LIMIT &&
+                (quota == NULL || !quota->has_refused))) {
         forward_receiver_refuse(receiver, request->site, fault.reason);
         send_reply(&reply, FORWARD_REJECTED, fault.reason);
     } else {

@@ -19,34 +19,15 @@ struct request {
     struct stream_dialect dialect; /* a copy, until the body proves valid */
     struct message_parser parser;
     struct row_batch batch;
-    struct series_index added;   /* the series that the stream lacks */
-    struct series_budget budget; /* with those */
-    struct series_budget quota;  /* the same, of the writer */
+    struct series_trial trial;
     struct fault *fault;
 };
 
-/* An index without a budget left refuses exactly the series that it lacks. */
 static int collect_row(void *context, const struct series_row *row,
                        struct fault *fault) {
     struct request *request = context;
-    struct stream *stream = &request->source->stream;
-    struct series_row one = {.key = row->key, .field_count = 1};
-    struct series_budget exhausted = {0};
-    struct fault excess = {0};
-    struct fault ignored = {0};
-    const uint32_t *numbers;
 
-    for (size_t i = 0; i < row->field_count && excess.result == QRES_OK; i++) {
-        one.fields = &row->fields[i];
-        if (series_index_add(&stream->series, &exhausted, &one, &numbers,
-                             &ignored) != QRES_OK) {
-            (void)series_index_add(&request->added, &request->budget, &one,
-                                   &numbers, &excess);
-        }
-    }
-    if (excess.result != QRES_OK && !stream_admit_recent(stream, row)) {
-        return fault_set(fault, excess.result, "%s", excess.reason);
-    }
+    RETURN_IF_ERROR(series_trial_put(&request->trial, row, fault));
     return row_batch_put(&request->batch, row, fault);
 }
 
@@ -348,14 +329,10 @@ static int post_body(struct source *source, enum post_format format,
                               .body = body,
                               .now_ns = wall_clock_ns() / 1000000 * 1000000,
                               .parser = {.options = source->options},
-                              .budget = *source->stream.config.budget,
                               .fault = fault};
-    struct series_budget *writer = request.budget.writer;
     int result;
 
-    QRES_ASSERT(writer != NULL);
-    request.quota = *writer;
-    request.budget.writer = &request.quota;
+    series_trial_begin(&request.trial, &source->stream);
     request.parser.options.dialect = &request.dialect;
     if (source->is_over || stream_is_full(&source->stream)) {
         return fault_set(fault, QRES_E_SPACE,
@@ -375,14 +352,13 @@ static int post_body(struct source *source, enum post_format format,
         return put_table(source, body, fault);
     }
     result = put_series(&request, format);
-    writer->has_refused |= request.quota.has_refused;
     *row_count = request.batch.block.row_count;
     if (result != QRES_OK) {
         stream_reject(&source->stream, fault->reason);
     }
     message_parser_free(&request.parser);
     row_batch_free(&request.batch);
-    series_index_free(&request.added);
+    series_index_free(&request.trial.added);
     return result;
 }
 

@@ -457,6 +457,9 @@ struct reply_route {
     struct forward_key key;
     void (*send)(void *context, const char *site, struct qres_cell reply);
     void *context;
+    /* Of the token of an HTTP request; otherwise NULL and 0. */
+    const char *scope;
+    uint32_t writer; /* from database_routes_select() */
 };
 
 /* Zeroed is closed. */

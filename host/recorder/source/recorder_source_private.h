@@ -336,6 +336,22 @@ void source_set_drop(struct source_set *set, struct source *source);
 /* Forgets the series of a stream that are not marked as used. */
 void source_set_sweep(struct stream *stream);
 
+/* ==== Series trial (series_trial.c) ======================================= */
+
+/* The caller frees `added`. It must not be moved. */
+struct series_trial {
+    struct stream *stream;
+    struct series_index added;   /* the series that the stream lacks */
+    struct series_budget budget; /* with those */
+    struct series_budget quota;  /* the same, of the writer */
+};
+
+/* Requires a writer in the stream's budget. */
+void series_trial_begin(struct series_trial *trial, struct stream *stream);
+/* Returns QRES_E_LIMIT if the stream would refuse the row after the others. */
+int series_trial_put(void *context, const struct series_row *row,
+                     struct fault *fault);
+
 /* ==== MQTT session (mqtt_session.c) ======================================= */
 
 /*

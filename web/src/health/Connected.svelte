@@ -5,6 +5,7 @@
   import { frame } from "../frame.svelte";
   import type { Said } from "../recorder";
   import { duration, some } from "../words";
+  import { access } from "../writer.svelte";
   import { timestamp } from "../zone.svelte";
 
   let { purpose, children }: { purpose: string; children: Snippet<[Said]> } = $props();
@@ -29,6 +30,7 @@
     {#if connection.state === "lost"}
       <p class="panel stale" role="alert">
         The recorder is not responding. This is its status at {timestamp(connection.said.time)}.
+        {#if !access.reader?.name.startsWith("local-")}If your token was revoked, reload the page and enter another.{/if}
       </p>
     {/if}
     {@render children(connection.said)}

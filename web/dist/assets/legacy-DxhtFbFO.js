@@ -1,1 +1,0 @@
-import{Xn as e}from"./index-Cy-FFEiK.js";e();

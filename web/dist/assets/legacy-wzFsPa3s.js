@@ -1,0 +1,1 @@
+import{Xn as e}from"./index-DjnNqUf8.js";e();
