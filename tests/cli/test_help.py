@@ -69,6 +69,7 @@ CHOICE_LINES = {
                  "--channels 4 -o out",
     "qres stream": "qres stream simulate {input}",
     "qres uplink": "qres uplink send day1.csv --schema '10m temp/100' --pace 0",
+    "qres token": "rm -rf state; qres token create anna",
     "qres swarm": "rm -rf s; qres swarm init s --nodes 5",
     "qresd": "qresd --show --http 8086 --forward http://127.0.0.1:8428 "
              "--webhook http://127.0.0.1:8123/hook",

@@ -90,7 +90,7 @@ def mistakes_change_nothing(node):
         done = token_command(node, *words.split())
         assert done.returncode in (2, 3) and not done.stdout, (words, done)
         assert reason in done.stderr and token not in done.stderr, (words, done)
-    done = run_program("qres", "token", "create", "b", "--role=read", f"--state={node.folder}")
+    done = token_command(node, "create", "b", "--role=read", f"--state={node.folder}")
     assert done.returncode == 3 and not (node.folder / "tokens").exists(), done
     assert list(listed(node)) == ["a"] and listed(node)["a"]["role"] == "read"
 
@@ -183,7 +183,8 @@ def last_revocation_opens_nothing(node):
 
 
 def damage_costs_only_its_token(node):
-    first, second = create(node, "a", "read", "--stream", "x"), create(node, "b", "read")
+    first = create(node, "a", "read", "--stream", "x")
+    second = create(node, "b", "read")
     path = node.state / "tokens"
     path.write_text(path.read_text().replace(" stream=x", ""))
     site = TokenSite(node)
