@@ -139,11 +139,12 @@ def read_token_changes_nothing(node):
             assert server.ask("POST", path, "m v=3", header).status == 403, route
     server.stop()
     assert values(node.state, "SELECT v FROM m") == [[1]]
-    for more, words in (
-        ([], "requires token-file"),
-        (["--token-file", "read"], "same"),
+    for more, status, words in (
+        ([], 2, "requires token-file"),
+        (["--token-file", "read"], 0, "same"),  # it has rows, so it starts
     ):
-        assert node.record("", "--http", "0", "--read-token-file", "read", *more) != 0
+        options = "--http", "0", "--read-token-file", "read", *more
+        assert node.record("", *options) == status
         assert words in node.said, node.said
     server = Influx(node, "--http-read-only", "yes")
     assert "series" in post(server, "SELECT v FROM m", "/api/v1/query")[1]

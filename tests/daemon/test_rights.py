@@ -2,7 +2,7 @@
 """test_rights.py: every route and statement, with every role and scope.
 
 Usage: test_rights.py BUILD [CASE...]. Prints TAP. The tables are those of
-spec/access.md. All that a limited token must not learn has "zz" in its name.
+spec/tokens.md. All that a limited token must not learn has "zz" in its name.
 """
 
 import re

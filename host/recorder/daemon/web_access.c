@@ -1,7 +1,7 @@
 /*
  * web_access.c: applies roles and scopes, and logs refusals without tokens.
  *
- * Module: recorder/daemon. Spec: spec/access.md.
+ * Module: recorder/daemon. Spec: spec/tokens.md.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * web_callers.c: the one table of tokens and local users, and their activity.
  *
- * Module: recorder/daemon. Spec: spec/access.md. Requests and series refer to
+ * Module: recorder/daemon. Spec: spec/tokens.md. Requests and series refer to
  * their callers, so even a revoked one stays in the table.
  */
 #include <stdlib.h>

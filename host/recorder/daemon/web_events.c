@@ -1,7 +1,7 @@
 /*
  * web_events.c: sends events to the WebSocket clients that may receive them.
  *
- * Module: recorder/daemon. Spec: spec/access.md 3. The topic of an event is its
+ * Module: recorder/daemon. Spec: spec/tokens.md 3. The topic of an event is its
  * stream, after a letter for its audience.
  */
 #include <string.h>

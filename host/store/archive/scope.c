@@ -1,7 +1,7 @@
 /*
  * scope.c: the databases and streams to which a token is limited.
  *
- * Module: store/archive. Spec: spec/access.md 3.
+ * Module: store/archive. Spec: spec/tokens.md 3.
  */
 #include "scope.h"
 

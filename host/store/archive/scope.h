@@ -1,7 +1,7 @@
 /*
  * scope.h: the databases and streams to which a token is limited.
  *
- * Module: store/archive. Spec: spec/access.md 3. A scope is a text of the words
+ * Module: store/archive. Spec: spec/tokens.md 3. A scope is a text of the words
  * " database=NAME" and " stream=NAME", with escaped names, so that it can be
  * stored and passed to a child process. "" and NULL cover everything.
  */

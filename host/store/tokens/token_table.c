@@ -1,7 +1,7 @@
 /*
  * token_table.c: the named tokens of a state directory.
  *
- * Module: store/tokens. Spec: spec/access.md 2. A secret has 192 random
+ * Module: store/tokens. Spec: spec/tokens.md 2. A secret has 192 random
  * bits, so a fast hash without a salt protects it.
  */
 #include "token_table.h"

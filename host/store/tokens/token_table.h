@@ -1,7 +1,7 @@
 /*
  * token_table.h: the named tokens of a state directory.
  *
- * Module: store/tokens. Spec: spec/access.md 2.
+ * Module: store/tokens. Spec: spec/tokens.md 2.
  */
 #ifndef QRES_HOST_TOKEN_TABLE_H
 #define QRES_HOST_TOKEN_TABLE_H
