@@ -316,6 +316,7 @@ def quota_spares_other_writers(node):
 def limited_writer_reaches_only_its_streams(node):
     site = TokenSite(node)
     token = create(node, "w", "write", "--database", "plant", "--stream", "a b")
+    assert site.put(None, "ab v=0 9").status == 204  # the parser remembers its stream
     response = site.put(token, "a\\ b v=1\nab v=2\na\\ b.text v=3")
     assert response.status == 400 and "dropped=2" in response.text, response.text
     assert site.put(token, "a\\ b v=4", "other").status == 403
@@ -323,7 +324,7 @@ def limited_writer_reaches_only_its_streams(node):
     two = create(node, "two", "write", "--database", "plant", "--database", "spare")
     assert "add db=NAME" in site.put(two, "a\\ b v=6", "").text
     assert site.values(None, "SHOW DATABASES") == [["plant"]]
-    assert [row[1] for row in site.values(None, "SELECT v FROM /.*/")] == [5, 1]
+    assert [row[1] for row in site.values(None, "SELECT v FROM /.*/")] == [5, 1, 0]
 
 
 def gateway_changes_its_token_without_loss(node):

@@ -152,6 +152,22 @@ static int refuse_unwritable(const struct measurement_input *input,
     return fault_set(fault, QRES_E_IO, "%s", cause->reason);
 }
 
+/* The streams that already got rows of this input have passed the check. */
+static bool is_in_scope(const struct measurement_input *input,
+                        struct qres_cell measurement,
+                        const struct row_memo *memo) {
+    const struct stream *known = memo->stream;
+
+    if (known != NULL) {
+        const struct source *source = known->config.context;
+
+        if (is_target(input, (size_t)(source - input->set->sources))) {
+            return true;
+        }
+    }
+    return scope_has_measurement(input->scope, measurement);
+}
+
 int measurement_input_put(struct measurement_input *input,
                           struct qres_cell measurement,
                           const struct series_row *row, struct row_memo *memo,
@@ -159,15 +175,14 @@ int measurement_input_put(struct measurement_input *input,
     struct stream *own = input->origin != NULL ? &input->origin->stream : NULL;
     struct stream *into;
 
-    if (input->scope != NULL &&
-        !scope_has_measurement(input->scope, measurement)) {
-        return fault_set(fault, QRES_E_DATA, SCOPE_REFUSAL);
-    }
     /* Dropping a measurement starts a new generation. */
     into = memo->stream;
     if (memo->writer != input->writer ||
         (into != NULL && memo->generation != into->numbering.generation + 1)) {
         *memo = (struct row_memo){.writer = input->writer};
+    }
+    if (input->scope != NULL && !is_in_scope(input, measurement, memo)) {
+        return fault_set(fault, QRES_E_DATA, SCOPE_REFUSAL);
     }
     if (memo->stream == NULL || input->set->is_closed) {
         input->set->row_width = (uint32_t)row->field_count;
