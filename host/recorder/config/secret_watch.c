@@ -58,8 +58,9 @@ static bool find_exposed(const struct settings *settings,
                          char text[ADVICE_SIZE]) {
     text[0] = '\0';
     if (key->kind == SETTING_TEXT) {
-        examine_path(*(char *const *)((const char *)settings + key->offset),
-                     text);
+        const void *member = (const char *)settings + key->offset;
+
+        examine_path(*(char *const *)member, text);
     }
     for (size_t i = 0; key->get != NULL && key->get(settings, i) != NULL; i++) {
         examine_path(key->get(settings, i), text);
