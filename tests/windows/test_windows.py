@@ -36,6 +36,7 @@ SYSTEM_DLLS = {"kernel32.dll", "msvcrt.dll"}
 POSIX_COMMANDS = [
     "query",
     "node",
+    "token",
     "check",
     "backup",
     "restore",
