@@ -189,6 +189,7 @@ qres_test(bench.private_activity LABELS bench:federated TIMEOUT 21600
 long_recorder_test(traffic.committees traffic test_traffic.py committees)
 recorder_tests(extended committee_stalls committee_seats swarm_create contacts)
 recorder_tests(extended left_out group_alerts)
+recorder_test(alert_history GROUP extended)
 long_recorder_test(group_alerts training test_group_alerts.py long)
 recorder_test(masked_groups GROUP masks)
 recorder_test(exact_faults GROUP extended)

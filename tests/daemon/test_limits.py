@@ -205,12 +205,6 @@ def rule_series(server, limit, count):
     assert sum(rule["series"] for rule in rules) == limit, rules
 
 
-def active_alerts(server, limit, count):
-    assert server.write(readings(count, "k,d=d{} v=9"), WRITE).status == 204
-    await_limit(server, "alerts")
-    assert count_alerts(server, is_active=True) <= limit
-
-
 def past_alerts(server, limit, count):
     for value in 9, 1:
         assert server.write(readings(count, f"k,d=d{{}} v={value}")).status == 204
@@ -641,7 +635,6 @@ LIMITS = (
     Limit("rule_series", "200,000", 200000, rule_series,
           tuple(word for i in range(3) for word in ("--rule", f"r{i}: k:f* > 5")),
           is_long=True),
-    Limit("active_alerts", "Active alerts | 10,000", 10000, active_alerts, HOT, True),
     Limit("earlier_states", "states of alerts | 10,000", 10000, waiting_notifications,
           FAILING, True),
     Limit("queue", "25,000", 25000, waiting_notifications, FAILING, True),

@@ -17,6 +17,7 @@
 #define INCIDENT_FIELD_COUNT 15
 #define INCIDENT_QUEUE       2
 #define RULE_QUEUE           3
+#define BUCKET_COUNT_MIN     256
 
 const char *alert_kind_name(enum alert_kind kind) {
     static const char *const names[ALERT_KIND_COUNT] = {
@@ -198,14 +199,48 @@ static bool has_key(const struct alert *alert, const struct alert_key *key) {
            is_same_text(alert->key.stream, key->stream);
 }
 
+static uint32_t hash_key(const struct alert_key *key) {
+    return hash_text(hash_text((uint32_t)key->node, key->stream), key->series);
+}
+
 static struct alert **find_bucket(struct alert_list *list,
                                   const struct alert_key *key) {
-    uint32_t hash =
-        hash_text(hash_text((uint32_t)key->node, key->stream), key->series);
+    size_t first = key->kind == ALERT_INCIDENT ? list->bucket_count : 0;
 
-    return &list->active[hash % ALERT_BUCKET_COUNT +
-                         (key->kind == ALERT_INCIDENT ? ALERT_BUCKET_COUNT
-                                                      : 0)];
+    return &list->active[first + (hash_key(key) & (list->bucket_count - 1))];
+}
+
+/* Keeps the chains short. False if there are no buckets at all. */
+static bool grow_buckets(struct alert_list *list) {
+    struct alert **old = list->active;
+    size_t old_count = list->bucket_count;
+    size_t count = old_count != 0 ? 2 * old_count : BUCKET_COUNT_MIN;
+    struct alert **buckets = NULL;
+
+    if (old == NULL ||
+        (list->active_count >= old_count && list->visit_depth == 0)) {
+        buckets = calloc(2 * count, sizeof(struct alert *));
+    }
+    if (buckets == NULL) {
+        return old != NULL;
+    }
+    list->active = buckets;
+    list->bucket_count = count;
+    for (size_t i = 0; old != NULL && i < 2 * old_count; i++) {
+        while (old[i] != NULL) {
+            struct alert *alert = old[i];
+            struct alert **link = find_bucket(list, &alert->key);
+
+            while (*link != NULL) {
+                link = &(*link)->next;
+            }
+            old[i] = alert->next;
+            alert->next = NULL;
+            *link = alert;
+        }
+    }
+    free(old);
+    return true;
 }
 
 /* The link to an alert, or the end of the chain. */
@@ -275,120 +310,173 @@ int64_t alert_list_discarded_s(const struct alert_list *list) {
 
     for (size_t i = 1; i <= RULE_QUEUE; i++) {
         if (list->past[i].count == ALERT_PAST_MAX) {
-            latest_s = include_end(latest_s, list->past[i].oldest);
+            latest_s = include_end(latest_s, list->past[i].items[0].alert);
         }
     }
     return latest_s;
 }
 
-static void enqueue(struct alert_list *list, size_t number,
-                    struct alert *alert) {
-    struct alert_queue *queue = &list->past[number];
+struct qres_cell alert_rule_name(const struct alert *alert) {
+    return (struct qres_cell){
+        (const uint8_t *)alert->text,
+        alert->key.kind == ALERT_RULE ? strcspn(alert->text, ":") : 0};
+}
 
-    *(queue->count == 0 ? &queue->oldest : &queue->newest->next) = alert;
-    queue->newest = alert;
-    if (queue->count == ALERT_PAST_MAX) {
-        if (number != 0) {
-            list->discarded_s = include_end(list->discarded_s, queue->oldest);
-        }
-        unlink_alert(&queue->oldest);
-    } else {
-        queue->count++;
+static struct alert_queue *find_queue(struct alert_list *list,
+                                      enum alert_kind kind) {
+    if (kind == ALERT_INCIDENT || kind == ALERT_RULE) {
+        return &list->past[kind == ALERT_RULE ? RULE_QUEUE : INCIDENT_QUEUE];
     }
+    return &list->past[alert_is_fault(kind)];
+}
+
+static void remove_past(struct alert_queue *queue, size_t at) {
+    for (size_t i = 0; i < at; i++) {
+        queue->items[i].rank -= queue->items[i].group == queue->items[at].group;
+    }
+    free(queue->items[at].alert);
+    ARRAY_REMOVE(queue, at, 1);
+}
+
+/* A full queue loses the oldest alert of the rule or kind that has the most. */
+static void enqueue(struct alert_list *list, struct alert *alert) {
+    struct alert_queue *queue = find_queue(list, alert->key.kind);
+    const struct past_alert added = {
+        alert, hash_key(&alert->key),
+        hash_bytes(alert->key.kind, alert_rule_name(alert)), 0};
+    size_t excess = 0;
+
+    for (size_t i = 0; i < queue->count; i++) {
+        queue->items[i].rank += queue->items[i].group == added.group;
+        if (queue->items[i].rank > queue->items[excess].rank) {
+            excess = i;
+        }
+    }
+    if (queue->count == ALERT_PAST_MAX) {
+        if (queue != list->past) {
+            list->discarded_s =
+                include_end(list->discarded_s, queue->items[excess].alert);
+        }
+        remove_past(queue, excess);
+    }
+    queue->items[queue->count++] = added;
 }
 
 /* An incident that continues leaves the past, as does a corrected alert. */
 static void dequeue(struct alert_queue *queue, const struct alert *alert) {
-    struct alert **link =
-        find_link(&queue->oldest, &alert->key, alert->incident.number);
+    uint32_t hash = hash_key(&alert->key);
 
-    while (*link != NULL && alert->key.kind == ALERT_RULE &&
-           (*link)->start_s != alert->start_s) {
-        link = find_link(&(*link)->next, &alert->key, alert->incident.number);
-    }
-    if (*link != NULL) {
-        unlink_alert(link);
-        queue->count--;
-        for (struct alert *at = queue->oldest; at != NULL; at = at->next) {
-            queue->newest = at;
+    for (size_t i = 0; i < queue->count; i++) {
+        const struct alert *past = queue->items[i].alert;
+
+        if (queue->items[i].hash == hash && has_key(past, &alert->key) &&
+            past->incident.number == alert->incident.number &&
+            (alert->key.kind != ALERT_RULE ||
+             past->start_s == alert->start_s)) {
+            remove_past(queue, i);
+            return;
         }
     }
 }
 
+bool alert_is_correction(const struct alert *alert) {
+    return alert->key.kind == ALERT_RULE &&
+           strstr(alert->text, ALERT_CORRECTED_WORDS) != NULL;
+}
+
 bool alert_list_put(struct alert_list *list, const struct alert *alert) {
-    struct alert **link = find_link(find_bucket(list, &alert->key), &alert->key,
-                                    alert->incident.number);
+    struct alert_queue *queue = find_queue(list, alert->key.kind);
     bool is_incident = alert->key.kind == ALERT_INCIDENT;
-    size_t count = is_incident ? list->incident_count
-                               : list->active_count - list->incident_count;
-    bool is_active = alert->end_s == ALERT_ACTIVE;
-    /* The few alerts of this kind include the one that reports a full list. */
-    bool is_full = *link == NULL && count >= ALERT_ACTIVE_MAX &&
-                   alert->key.kind != ALERT_UNPROTECTED;
-    struct alert *copy = is_active && is_full ? NULL : alert_copy(alert);
+    struct alert *copy =
+        grow_buckets(list) && ARRAY_RESERVE(queue, 1) == QRES_OK
+            ? alert_copy(alert)
+            : NULL;
+    struct alert **link;
 
     if (copy == NULL) {
         return false;
+    }
+    link = find_link(find_bucket(list, &copy->key), &copy->key,
+                     copy->incident.number);
+    if (alert_is_correction(copy) || (is_incident && *link == NULL)) {
+        dequeue(queue, copy);
     }
     if (*link != NULL) {
         unlink_alert(link);
         list->active_count--;
         list->incident_count -= is_incident;
-    } else if (is_incident) {
-        dequeue(&list->past[INCIDENT_QUEUE], copy);
     }
-    if (copy->key.kind == ALERT_RULE &&
-        strstr(copy->text, ALERT_CORRECTED_WORDS) != NULL) {
-        dequeue(&list->past[RULE_QUEUE], copy);
-    }
-    if (is_active) {
+    if (copy->end_s == ALERT_ACTIVE) {
         copy->next = *link;
         *link = copy;
         list->active_count++;
         list->incident_count += is_incident;
     } else {
-        enqueue(list,
-                is_incident                    ? INCIDENT_QUEUE
-                : copy->key.kind == ALERT_RULE ? RULE_QUEUE
-                                               : alert_is_fault(copy->key.kind),
-                copy);
+        enqueue(list, copy);
     }
     return true;
 }
 
-static void visit_chain(struct alert *alert, alert_visitor *visit,
-                        void *context) {
-    while (alert != NULL) {
-        struct alert *next = alert->next;
+bool alert_list_may_lack(const struct alert_list *list,
+                         const struct alert_key *key, int64_t end_s) {
+    const struct alert_queue *queue = &list->past[RULE_QUEUE];
+    const struct past_alert *oldest = NULL;
+    uint32_t most = 0;
 
-        visit(context, alert);
-        alert = next;
+    for (size_t i = queue->count; i-- > 0;) {
+        const struct past_alert *past = &queue->items[i];
+
+        most = past->rank > most ? past->rank : most;
+        oldest = past->alert->key.node == key->node ? past : oldest;
     }
+    /* A rule that has lost alerts stays level with the one that has most. */
+    return queue->count == ALERT_PAST_MAX && oldest != NULL &&
+           oldest->rank + 1 >= most && end_s <= oldest->alert->raised_s;
+}
+
+/* `key` may be NULL. */
+static void visit_chain(struct alert_list *list, struct alert *alert,
+                        const struct alert_key *key, alert_visitor *visit,
+                        void *context) {
+    list->visit_depth++;
+    for (struct alert *next; alert != NULL; alert = next) {
+        next = alert->next;
+        if (key == NULL || has_key(alert, key)) {
+            visit(context, alert);
+        }
+    }
+    list->visit_depth--;
 }
 
 void alert_list_visit_active(struct alert_list *list, alert_visitor *visit,
                              void *context) {
-    for (size_t i = 0; i < sizeof list->active / sizeof list->active[0]; i++) {
-        visit_chain(list->active[i], visit, context);
+    for (size_t i = 0; list->active_count != 0 && i < 2 * list->bucket_count;
+         i++) {
+        visit_chain(list, list->active[i], NULL, visit, context);
     }
 }
 
 void alert_list_visit_past(struct alert_list *list, alert_visitor *visit,
                            void *context) {
     for (size_t i = 0; i <= RULE_QUEUE; i++) {
-        visit_chain(list->past[i].oldest, visit, context);
+        for (size_t k = 0; k < list->past[i].count; k++) {
+            visit(context, list->past[i].items[k].alert);
+        }
     }
 }
 
 void alert_list_visit_key(struct alert_list *list, const struct alert_key *key,
                           bool is_active, alert_visitor *visit, void *context) {
-    for (struct alert *alert = is_active ? *find_bucket(list, key)
-                                         : list->past[INCIDENT_QUEUE].oldest,
-                      *next;
-         alert != NULL; alert = next) {
-        next = alert->next;
-        if (has_key(alert, key)) {
-            visit(context, alert);
+    const struct alert_queue *queue = find_queue(list, key->kind);
+    uint32_t hash = is_active ? 0 : hash_key(key);
+
+    if (is_active && list->active_count != 0) {
+        visit_chain(list, *find_bucket(list, key), key, visit, context);
+    }
+    for (size_t i = 0; !is_active && i < queue->count; i++) {
+        if (queue->items[i].hash == hash &&
+            has_key(queue->items[i].alert, key)) {
+            visit(context, queue->items[i].alert);
         }
     }
 }
@@ -401,5 +489,9 @@ static void free_alert(void *context, struct alert *alert) {
 void alert_list_free(struct alert_list *list) {
     alert_list_visit_active(list, free_alert, NULL);
     alert_list_visit_past(list, free_alert, NULL);
+    for (size_t i = 0; i <= RULE_QUEUE; i++) {
+        ARRAY_FREE(&list->past[i]);
+    }
+    free(list->active);
     *list = (struct alert_list){0};
 }

@@ -13,7 +13,7 @@
 #define DAY_S        INT64_C(86400)
 #define EXPIRY_TICKS 600
 #define ENDINGS_MAX  4 /* silences at once; each may run the `exec` program */
-#define PENDING_MAX  ((size_t)4 << 20) /* bytes, while the disk fails */
+#define PENDING_MAX  ((size_t)32 << 20) /* bytes, while the disk fails */
 
 void alert_store_put(struct alert_store *store, const struct alert *alert) {
     char line[2 * ALERT_RECORD_SIZE];
@@ -26,12 +26,12 @@ void alert_store_put(struct alert_store *store, const struct alert *alert) {
         saved.incident.saved_s = wall_clock_s();
         saved.incident.is_unsaved = false;
     }
-    if (!alert_list_put(&store->list, &saved)) {
+    if (!alert_list_put(&store->list, &saved) ||
+        (store->is_failing && store->pending.size >= PENDING_MAX) ||
+        qres_buffer_put(&store->pending, line, size) != QRES_OK) {
         store->dropped_count++;
-    } else if (store->pending.size < PENDING_MAX &&
-               qres_buffer_put(&store->pending, line, size) == QRES_OK) {
-        store->pending_needs_sync |= alert_is_fault(kind);
     }
+    store->pending_needs_sync |= alert_is_fault(kind);
 }
 
 /* The monitor weighs the findings of single rows itself. */

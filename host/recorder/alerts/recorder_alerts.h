@@ -21,12 +21,10 @@
  */
 
 #define ALERT_ACTIVE        INT64_MAX /* in place of an end */
-#define ALERT_ACTIVE_MAX    10000     /* and as many incidents */
 #define ALERT_PAST_MAX      1000      /* in each queue */
 #define ALERT_TEXT_SIZE     400       /* of each string; more is cut */
 #define ALERT_RECORD_SIZE   (5 * ALERT_TEXT_SIZE + 256)
 #define ALERT_DURATION_SIZE 48
-#define ALERT_BUCKET_COUNT  256
 #define ALERT_TIME_MAX_S    INT64_C(1000000000000)
 /* After this time, the sensor has probably been removed. */
 #define ALERT_EXPIRY_S (INT64_C(30) * 86400)
@@ -115,18 +113,26 @@ struct alert {
     struct alert *next;
 };
 
+struct past_alert {
+    struct alert *alert;
+    uint32_t hash;  /* of its key */
+    uint32_t group; /* a hash of its kind and rule */
+    uint32_t rank;  /* the number of newer alerts in that group */
+};
+
+/* Oldest first. */
+ARRAY_STRUCT(alert_queue, struct past_alert);
+
 /* Zeroed is empty. */
 struct alert_list {
     /* Incidents come last, because ending a fault in a visit replaces one. */
-    struct alert *active[2 * ALERT_BUCKET_COUNT];
+    struct alert **active; /* [2 * bucket_count] */
+    size_t bucket_count;   /* a power of two, which is constant in a visit */
+    unsigned visit_depth;
     size_t active_count;
     size_t incident_count; /* of those */
     /* Frequent anomalies must not displace faults, so each has a queue. */
-    struct alert_queue {
-        struct alert *oldest;
-        struct alert *newest;
-        size_t count;
-    } past[4]; /* anomalies and storms, faults, incidents, rules */
+    struct alert_queue past[4]; /* anomalies, faults, incidents, rules */
     /* The latest end that has left a full queue, except the first; or 0. */
     int64_t discarded_s;
 };
@@ -148,6 +154,8 @@ uint64_t alert_hash(uint64_t hash, const char *text);
 /* Identify all alerts with a key, and one of them. */
 uint64_t alert_key_id(const struct alert_key *key);
 uint64_t alert_id(const struct alert *alert);
+/* Empty unless it is the alert of a rule. */
+struct qres_cell alert_rule_name(const struct alert *alert);
 /* One allocation holds the copy and its strings. NULL without memory. */
 struct alert *alert_copy(const struct alert *alert);
 
@@ -171,6 +179,15 @@ void alert_list_visit_active(struct alert_list *list, alert_visitor *visit,
                              void *context);
 void alert_list_visit_past(struct alert_list *list, alert_visitor *visit,
                            void *context);
+/*
+ * The active or else the past alerts with a key, the latter oldest first. A
+ * visitor may replace an active one.
+ */
+void alert_list_visit_key(struct alert_list *list, const struct alert_key *key,
+                          bool is_active, alert_visitor *visit, void *context);
+/* Whether the list may have lost an alert of this rule that ended then. */
+bool alert_list_may_lack(const struct alert_list *list,
+                         const struct alert_key *key, int64_t end_s);
 
 /* ==== Alert journal (alert_journal.c) ===================================== */
 
@@ -255,7 +272,7 @@ struct alert_store {
     const char *state; /* directory */
     struct alert_list list;
     int64_t began_s;           /* when a recorder first used `state` */
-    uint64_t dropped_count;    /* alerts that the list had no room for */
+    uint64_t dropped_count;    /* changes that found no memory */
     uint64_t incident_count;   /* reported in this run */
     uint32_t incident_version; /* changes when an incident needs new readings */
     struct qres_buffer pending;   /* records */

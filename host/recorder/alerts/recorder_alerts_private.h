@@ -12,13 +12,11 @@
 
 /*
  * Copies an alert, which replaces the active one with its key. Returns false,
- * and changes nothing, without memory or beyond ALERT_ACTIVE_MAX.
+ * and changes nothing, without memory.
  */
 bool alert_list_put(struct alert_list *list, const struct alert *alert);
+bool alert_is_correction(const struct alert *alert);
 
-/* Active or past incidents of a device. A visitor may replace an active one. */
-void alert_list_visit_key(struct alert_list *list, const struct alert_key *key,
-                          bool is_active, alert_visitor *visit, void *context);
 /* Like `discarded_s`, but also for a journal that does not record it. */
 int64_t alert_list_discarded_s(const struct alert_list *list);
 void alert_list_free(struct alert_list *list);

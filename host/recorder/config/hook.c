@@ -103,14 +103,7 @@ const char *hook_name_stream(const char *stream, char *usual) {
 }
 
 static void match_past_alert(void *context, struct alert *alert) {
-    struct hook_event *event = context;
-
-    if (alert->key.kind == event->key.kind &&
-        alert->key.node == event->key.node &&
-        strcmp(alert->key.series, event->key.series) == 0 &&
-        strcmp(alert->key.stream, event->key.stream) == 0) {
-        event->alert = alert;
-    }
+    ((struct hook_event *)context)->alert = alert;
 }
 
 /* The alert of an end, or of an anomaly, may be over already. */
@@ -120,7 +113,7 @@ static void attach_alert(struct alert_list *list, struct hook_event *event) {
     event->alert = alert_list_find(list, &event->key);
     if (event->alert == NULL &&
         (end == NULL || strcmp(event->kind, end) == 0)) {
-        alert_list_visit_past(list, match_past_alert, event);
+        alert_list_visit_key(list, &event->key, false, match_past_alert, event);
     }
 }
 

@@ -208,8 +208,8 @@ void self_check_tick(struct recorder *recorder, bool is_over) {
                              wall_clock_speed() / 1000);
     if (hook->alerts.dropped_count != check->dropped_alerts) {
         unprotected_limit(hook, "alerts", "recorder",
-                          "10,000 alerts are active, so further ones are not "
-                          "listed; repair or drop the faulty series");
+                          "changes of alerts were not saved, because too many "
+                          "wait in memory; free space on the disk");
         check->dropped_alerts = hook->alerts.dropped_count;
     }
     secret_watch_tick(&check->secrets, &recorder->settings, hook);

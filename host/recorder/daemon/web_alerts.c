@@ -105,12 +105,6 @@ static bool has_node(const struct alert_key *key) {
            key->kind != ALERT_UNPROTECTED;
 }
 
-static struct qres_cell name_rule(const struct alert *alert) {
-    return (struct qres_cell){
-        (const uint8_t *)alert->text,
-        alert->key.kind == ALERT_RULE ? strcspn(alert->text, ":") : 0};
-}
-
 static void write_id(struct json *json, const char *key, uint64_t id) {
     char text[24];
 
@@ -128,7 +122,7 @@ static void write_key(struct alert_query *query, const struct alert *alert,
         json_text(json, "kind", alert_kind_name(key->kind));
     }
     if (key->kind == ALERT_RULE) {
-        json_bytes(json, "rule", alert->text, name_rule(alert).size);
+        json_bytes(json, "rule", alert->text, alert_rule_name(alert).size);
         json_bool(json, "no_readings", key->node == 0);
     }
     json_text(json, "stream", show_stream(query->state, key->stream, shown));
@@ -570,7 +564,7 @@ static void put_alert_metric(const struct alert_metrics *metrics,
     }
     labels[0] = make_label("kind", alert_kind_name(alert->key.kind));
     labels[1] =
-        (struct metric_label){"rule", alert->text, name_rule(alert).size};
+        (struct metric_label){"rule", alert->text, alert_rule_name(alert).size};
     labels[2] = make_label(
         "stream", show_stream(metrics->state, alert->key.stream, shown));
     labels[3] = make_label("series", series);

@@ -129,7 +129,7 @@ int review(const struct settings *settings, const char *state) {
                     .exact_max = REVIEW_EXACT_MAX,
                     /* The period can also have series that were swept. */
                     .series_max = 2 * (uint64_t)settings->max_series},
-        .alerts_left = ALERT_ACTIVE_MAX,
+        .alerts_left = 4 * (size_t)settings->max_series,
         .tables.clock = {first_day * DAY_S, HOUR_SECONDS}};
     int result;
 

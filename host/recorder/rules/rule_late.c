@@ -202,24 +202,13 @@ struct overlap_search {
     bool is_reported;
     const struct alert *worst_alert; /* of the reported ones that are over */
     double worst;                    /* its value */
-    size_t past_count;               /* of all rules */
-    int64_t oldest_raised_s;         /* of the first of those */
 };
 
 static void check_overlap(void *context, struct alert *alert) {
     struct overlap_search *search = context;
 
-    if (alert->key.kind != ALERT_RULE) {
-        return;
-    }
-    if (alert->end_s != ALERT_ACTIVE && search->past_count++ == 0) {
-        search->oldest_raised_s = alert->raised_s;
-    }
-    if (alert->key.node != search->key.node ||
-        (alert->start_s != search->start_s &&
-         (alert->start_s >= search->end_s ||
-          alert->end_s <= search->start_s)) ||
-        alert_key_id(&alert->key) != alert_key_id(&search->key)) {
+    if (alert->start_s != search->start_s &&
+        (alert->start_s >= search->end_s || alert->end_s <= search->start_s)) {
         return;
     }
     if (alert->start_s >= search->withheld_ms / 1000 &&
@@ -275,7 +264,7 @@ static void report_excursion(struct late_review *review,
          search.end_s < load->seen_s - LATE_MAX_S - LOOKBACK_S)) {
         return;
     }
-    alert_list_visit_past(list, check_overlap, &search);
+    alert_list_visit_key(list, &search.key, false, check_overlap, &search);
     if (active != NULL) {
         check_overlap(&search, active);
     }
@@ -289,8 +278,7 @@ static void report_excursion(struct late_review *review,
         return;
     }
     /* A full list may have dropped the alert. */
-    if (search.past_count == ALERT_PAST_MAX &&
-        search.end_s <= search.oldest_raised_s &&
+    if (alert_list_may_lack(list, &search.key, search.end_s) &&
         excursion->start_ms < rule_min(series->ended_ms, load->withheld_ms)) {
         return;
     }

@@ -25,7 +25,7 @@
 #define FIRST_MS  3000
 #define HOUR_MS   3600000
 #define HOUR_S    3600
-#define TEXT_MOST ((size_t)8 << 20)
+#define TEXT_MOST ((size_t)256 << 20)
 #define REVIEWED  '\0' /* behind the lines of a whole review */
 
 #define TRIM_TICKS   600 /* between two looks at age and size */
