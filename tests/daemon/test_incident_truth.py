@@ -194,15 +194,15 @@ def an_exempt_series_ends_without_good_news(shop):
     assert end["title"].startswith("Alert ended") and not shop.active(), end
 
 
-def reminders_resume_when_a_fault_continues_an_ended_incident(shop):
+def a_fault_after_an_ended_incident_is_a_new_one(shop):
     shop.open(*REPEAT)
-    shop.feed(0.25, 9)
+    (spike,) = shop.feed(0.25, 9)
     shop.hold(-22, 6)
     assert not shop.active()
-    sent = shop.hold(-22, 42)
+    first, *reminders = shop.hold(-22, 42)
     assert "still" in shop.active()[0]["kinds"]
-    assert len(sent) >= 3 and all(each["repeat"] for each in sent), sent
-    assert all("Reminder" in each["title"] for each in shop.phone.accepted[1:])
+    assert first["repeat"] == 0 and first["alert_id"] != spike["alert_id"], first
+    assert len(reminders) >= 3 and all(each["repeat"] for each in reminders), reminders
 
 
 def a_moved_sensor_hides_no_later_fault(shop):
@@ -247,7 +247,7 @@ CASES = [
     an_error_code_is_no_recovery,
     an_acknowledged_level_ends_without_good_news,
     an_exempt_series_ends_without_good_news,
-    reminders_resume_when_a_fault_continues_an_ended_incident,
+    a_fault_after_an_ended_incident_is_a_new_one,
     a_moved_sensor_hides_no_later_fault,
     calm_peers_hide_no_small_fault,
     peers_with_such_bursts_excuse_one,

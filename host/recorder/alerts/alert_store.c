@@ -240,6 +240,8 @@ static void adopt_fault(void *context, struct alert *alert) {
 
     if (is_always_incident(alert->key.kind)) {
         incident_add(context, &finding);
+    } else if (alert->key.kind == ALERT_INCIDENT) {
+        incident_restore(alert);
     }
 }
 

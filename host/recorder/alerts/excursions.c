@@ -171,15 +171,12 @@ static bool follow_values(struct excursion *excursion,
 }
 
 /* The other side, as with an error code, counts from the usual range. */
-static bool is_much_worse(const struct alert *alert,
-                          const struct excursion *excursion) {
+static bool is_much_worse(const struct excursion *excursion) {
     double value = excursion->last;
     double reported = excursion->reported[value > excursion->high];
 
-    return alert->incident.state == INCIDENT_RESOLVED
-               ? is_far_value(excursion, value)
-               : measure_distance(excursion, value) >
-                     2 * reported + measure_width(excursion);
+    return measure_distance(excursion, value) >
+           2 * reported + measure_width(excursion);
 }
 
 static void format_value(double value, char out[INCIDENT_VALUE_SIZE]) {
@@ -252,7 +249,7 @@ void excursion_observe(struct alert_store *store, struct alert *alert,
     }
     follow_state(alert, excursion, reading);
     incident->is_unsaved |= flags != excursion->flags;
-    if (is_much_worse(alert, excursion)) {
+    if (is_much_worse(excursion)) {
         report_again(store, alert, excursion, column);
     } else if (is_first || ((excursion->flags & ~flags) != 0 &&
                             (flags & EXCURSION_LASTING) == 0)) {

@@ -23,6 +23,7 @@
 #define FAULT_SIZE   (COLUMN_MAX + 16)
 #define NAMED_MAX    3 /* further columns in the text of an event */
 
+#define RECURRING     (1u << 11) /* see incident_subject() */
 #define WITHHELD      (1u << 12)
 #define MUTED         (1u << 13)
 #define GROUPED       (1u << 14)
@@ -155,7 +156,6 @@ static bool has_same_cause(const struct alert *alert,
     /* When a device freezes, its slow columns were constant already. */
     if ((collect_kinds(match->finding) & STUCK_KINDS) != 0 &&
         (incident->kinds & STUCK_KINDS) != 0 &&
-        incident->state != INCIDENT_RESOLVED &&
         onset_s <= alert->start_s + HOUR_S) {
         return true;
     }
@@ -182,7 +182,11 @@ static bool has_same_cause(const struct alert *alert,
 static void match_cause(void *context, struct alert *alert) {
     struct incident_match *match = context;
 
-    if ((match->found == NULL || alert->start_s > match->found->start_s) &&
+    /* An import ends its incidents at each tick, without any event. */
+    if ((alert->end_s == ALERT_ACTIVE
+             ? alert->incident.state != INCIDENT_RESOLVED
+             : alert->incident.state == INCIDENT_LATE) &&
+        (match->found == NULL || alert->start_s > match->found->start_s) &&
         has_same_cause(alert, match)) {
         match->found = alert;
     }
@@ -235,6 +239,30 @@ static void follow_number(void *context, struct alert *alert) {
     }
 }
 
+uint64_t incident_subject(const struct alert *alert) {
+    const struct incident *incident = &alert->incident;
+    char column[COLUMN_MAX + 1] = "";
+
+    if ((incident->kinds & RECURRING) == 0) {
+        return alert_key_id(&alert->key) + (uint64_t)incident->number;
+    }
+    if ((incident->kinds & OUTAGE_KINDS) == 0) {
+        (void)snprintf(column, sizeof column, "%.*s",
+                       (int)strcspn(incident->columns, INCIDENT_SEPARATOR),
+                       incident->columns);
+    }
+    return alert_hash(alert_key_id(&alert->key), column);
+}
+
+/* The end of one incident must not replace the start of another. */
+static void avoid_subject(void *context, struct alert *active) {
+    struct alert *alert = context;
+
+    if (incident_subject(active) == incident_subject(alert)) {
+        alert->incident.kinds &= ~RECURRING;
+    }
+}
+
 static struct alert begin_incident(struct alert_list *list,
                                    const struct incident_match *match) {
     struct alert alert = {.key = match->key,
@@ -279,10 +307,8 @@ static bool interrupts_excursion(const struct incident_match *match) {
 static enum incident_state choose_state(const struct incident_match *match,
                                         enum incident_state state) {
     const struct incident_finding *finding = match->finding;
-    bool is_new =
-        state == INCIDENT_LATE || reveals_fault(match) ||
-        interrupts_excursion(match) ||
-        (state == INCIDENT_RESOLVED && alert_is_fault(finding->key.kind));
+    bool is_new = state == INCIDENT_LATE || reveals_fault(match) ||
+                  interrupts_excursion(match);
 
     if (!is_new || state == INCIDENT_PENDING) {
         return state;
@@ -326,6 +352,12 @@ void incident_add(struct alert_store *store,
     }
     incident->kinds |= collect_kinds(finding);
     incident->columns = add_entry(incident->columns, match.column, texts[1]);
+    if (match.found == NULL &&
+        (match.column[0] != '\0' || (incident->kinds & OUTAGE_KINDS) != 0)) {
+        incident->kinds |= RECURRING;
+        alert_list_visit_key(&store->list, &match.key, true, avoid_subject,
+                             &alert);
+    }
     /* An alert beyond the limit of the list would never end. */
     if (is_fault && alert_list_find(&store->list, &finding->key) != NULL) {
         incident->faults = add_entry(incident->faults, match.fault, texts[2]);
@@ -338,8 +370,6 @@ void incident_add(struct alert_store *store,
                              : incident->until_s,
                          finding->until_s - finding->onset_s);
         incident->state = choose_state(&match, incident->state);
-        incident->is_reopened |=
-            match.found != NULL && match.found->end_s != ALERT_ACTIVE;
         if (match.found != NULL && incident->state == INCIDENT_PENDING &&
             match.found->incident.state != INCIDENT_PENDING) {
             alert_store_unmark(store, alert_id(&alert));
@@ -351,16 +381,6 @@ void incident_add(struct alert_store *store,
         store->incident_version++;
         alert_store_put(store, &alert);
     }
-}
-
-/* Offsets and sparse columns come and go, above all after a first relapse. */
-static int64_t choose_hold(const struct incident_match *match,
-                           const struct alert *fault) {
-    if (fault->key.kind == ALERT_SUSPECT) {
-        return match->found->incident.cleared_s != 0 ? 3 * DAY_S : DAY_S;
-    }
-    return fault->key.kind == ALERT_MISSING && match->column[0] != '\0' ? DAY_S
-                                                                        : 0;
 }
 
 void incident_release(struct alert_store *store, const struct alert *fault) {
@@ -381,9 +401,19 @@ void incident_release(struct alert_store *store, const struct alert *fault) {
             alert.incident.cleared_s = fault->end_s;
         }
         /* Recovery causes a jump. */
-        incident_prolong(&alert, fault->end_s + HOLD_MIN_S,
-                         choose_hold(&match, fault));
+        incident_prolong(&alert, fault->end_s + HOLD_MIN_S, 0);
         alert_store_put(store, &alert);
+    }
+}
+
+void incident_restore(struct alert *alert) {
+    struct incident *incident = &alert->incident;
+
+    /* Release 0.7 waited for days in case these faults returned. */
+    if ((incident->kinds & RECURRING) == 0 &&
+        (incident->kinds & (1u << ALERT_SUSPECT | 1u << ALERT_MISSING)) != 0 &&
+        incident->hold_s > HOLD_MIN_S) {
+        incident->hold_s = HOLD_MIN_S;
     }
 }
 
@@ -730,6 +760,9 @@ static bool is_over(const struct incident_tick *tick,
     if (incident->faults[0] != '\0') {
         return false;
     }
+    if (incident->state == INCIDENT_RESOLVED) { /* and continued by 0.7 */
+        return true;
+    }
     if (excursions_have(incident, EXCURSION_FAR)) {
         return !is_held_by_readings(tick, alert);
     }
@@ -753,18 +786,12 @@ static void advance_incident(void *context, struct alert *active) {
     if (incident->state == INCIDENT_PENDING) {
         if (report_incident(tick, &alert, false)) {
             incident->state = INCIDENT_REPORTED;
-            incident->is_reopened = false;
             tick->store->incident_count++;
             alert_store_put(tick->store, &alert);
         }
         return;
     }
     if (!is_over(tick, &alert)) {
-        if (incident->is_reopened && incident->state == INCIDENT_REPORTED &&
-            (incident->kinds & GROUPED) == 0) {
-            (void)report_incident(tick, &alert, false);
-        }
-        active->incident.is_reopened = incident->is_reopened = false;
         if (excursions_are_due(&alert, tick->now_s)) {
             alert_store_put(tick->store, &alert);
         }
@@ -784,9 +811,7 @@ static void advance_incident(void *context, struct alert *active) {
     if (alert.end_s < incident->until_s) {
         alert.end_s = incident->until_s;
     }
-    /* A later finding starts from the range that is usual by then. */
-    incident->excursion_count = report.is_far ? 0 : incident->excursion_count;
-    incident->is_exempt = incident->is_reopened = false;
+    incident->is_exempt = false;
     alert_store_put(tick->store, &alert);
 }
 

@@ -98,7 +98,6 @@ struct incident {
     uint8_t excursion_count;
     bool is_observed; /* it has received a reading in this run */
     bool is_unsaved;  /* its excursions have changed since */
-    bool is_reopened; /* without an event, and the notifier does not know yet */
     bool is_exempt;   /* its series are no longer watched, so it ends */
 };
 
@@ -348,6 +347,12 @@ struct incident_finding {
 void incident_add(struct alert_store *store,
                   const struct incident_finding *finding);
 
+/*
+ * Identifies the notifications of any alert. Successive incidents of a column,
+ * or outages of a device, share it, so that they can be summarised as flapping.
+ */
+uint64_t incident_subject(const struct alert *alert);
+
 struct incident_reading {
     struct alert_key key; /* of its series */
     double value;
@@ -426,11 +431,7 @@ void incident_remark(const struct alert *alert, enum incident_news news,
 void incident_format(const struct alert *alert, enum incident_news news,
                      char out[ALERT_TEXT_SIZE]);
 
-/*
- * Reports an `incident` or `resolved` event. False: retry at the next tick. An
- * incident that continues without an event comes as an `incident` that is
- * already reported.
- */
+/* Reports an `incident` or `resolved` event. False: retry at the next tick. */
 typedef bool incident_reporter(void *context, const char *kind,
                                const struct alert *alert, const char *text);
 /* Once a second: reports new incidents, and ends those that are over. */

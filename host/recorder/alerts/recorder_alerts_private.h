@@ -51,6 +51,8 @@ void alert_store_unmark(struct alert_store *store, uint64_t id);
 
 /* A fault has ended, and no longer keeps its incident active. */
 void incident_release(struct alert_store *store, const struct alert *fault);
+/* Adapts an active incident that an earlier release has saved. */
+void incident_restore(struct alert *alert);
 /* Anomalies join until `until_s`; it stays active for at least `hold_s`. */
 void incident_prolong(struct alert *alert, int64_t until_s, int64_t hold_s);
 

@@ -29,7 +29,6 @@ struct hook_listener {
 /* Programs receive every failure at once; people need only some of them. */
 enum event_reach {
     EVENT_FOR_ALL,
-    EVENT_RESUMPTION, /* it is not sent, but its reminders are */
     EVENT_DETAIL,     /* it is routed as a notice */
     EVENT_REDUNDANT,  /* only for those who also receive notices */
     EVENT_ESCALATION, /* follows a detail, for those who receive no notices */

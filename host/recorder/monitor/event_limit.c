@@ -93,15 +93,6 @@ static bool on_incident(void *context, const char *kind,
         returned.text = present;
         alert = &returned;
     }
-    if (alert->incident.state == INCIDENT_REPORTED &&
-        strcmp(kind, "incident") == 0) {
-        if (hook->queue != NULL && !incident_is_withheld(alert)) {
-            hook->queue(hook->queue_context,
-                        &(struct hook_event){kind, text, alert->key, alert,
-                                             .reach = EVENT_RESUMPTION});
-        }
-        return true;
-    }
     if (alert_marks_cover(&hook->alerts.marks, alert) != NULL) {
         hook_tell(NULL, kind, stream, "%s", text);
         return true;

@@ -32,10 +32,6 @@ void notifier_set_waiting(struct notifier *notifier, struct notify_entry *entry,
 
 /* ---- queueing ----------------------------------------------------------- */
 
-static uint64_t identify_subject(const struct alert *alert) {
-    return alert_key_id(&alert->key) + (uint64_t)alert->incident.number;
-}
-
 static void identify_entry(struct notifier *notifier,
                            const struct hook_event *event, const char *end_kind,
                            struct notify_entry *entry) {
@@ -48,7 +44,7 @@ static void identify_entry(struct notifier *notifier,
     if (end_kind == NULL) {
         entry->subject = entry->serial;
     } else if (event->alert != NULL) {
-        entry->subject = identify_subject(event->alert);
+        entry->subject = incident_subject(event->alert);
     } else if (event->key.series != NULL) {
         entry->subject = alert_key_id(&event->key);
     } else {
@@ -171,21 +167,6 @@ static void drop_excess(struct notifier *notifier) {
     }
 }
 
-/* An incident that had ended without an event has lost its entry. */
-static void resume_reminders(struct notifier *notifier,
-                             const struct hook_event *event) {
-    uint64_t subject = identify_subject(event->alert);
-    struct notify_entry *entry = notify_queue_find(&notifier->queue, subject);
-
-    if (entry == NULL && notifier->repeat_s != 0) {
-        queue_notification(notifier, event, ~0u);
-        entry = notify_queue_find(&notifier->queue, subject);
-        if (entry != NULL) {
-            notifier_set_waiting(notifier, entry, 0);
-        }
-    }
-}
-
 static void on_hook_event(void *context, const struct hook_event *event) {
     struct notifier *notifier = context;
     unsigned targets = 0;
@@ -207,11 +188,7 @@ static void on_hook_event(void *context, const struct hook_event *event) {
     } else if (event->reach == EVENT_REDUNDANT) {
         targets &= notify_queue_route(&notifier->queue, NOTIFY_NOTICE);
     }
-    if (event->reach == EVENT_RESUMPTION) {
-        resume_reminders(notifier, event);
-    } else {
-        queue_notification(notifier, event, targets);
-    }
+    queue_notification(notifier, event, targets);
     drop_excess(notifier);
     notifier_wake(notifier);
 }
@@ -239,7 +216,7 @@ static bool needs_attention(const struct notifier *notifier,
 static struct notify_entry *find_start(struct notifier *notifier,
                                        const struct alert *alert) {
     struct notify_entry *entry =
-        notify_queue_find(&notifier->queue, identify_subject(alert));
+        notify_queue_find(&notifier->queue, incident_subject(alert));
 
     return entry != NULL && !entry->notification.is_end &&
                    notify_entry_is_alert(entry)
@@ -501,7 +478,7 @@ static void adopt_alert(void *context, struct alert *alert) {
     const struct alert_store *store = &notifier->hook->alerts;
     unsigned targets = find_new_targets(notifier);
     struct notify_entry *entry =
-        notify_queue_find(&notifier->queue, identify_subject(alert));
+        notify_queue_find(&notifier->queue, incident_subject(alert));
 
     if ((alert->key.kind != ALERT_RULE &&
          !target_report_owns(notifier, alert)) ||
