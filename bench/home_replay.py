@@ -1,15 +1,16 @@
 """home_replay.py: replays the log of a home through qresd, as if it were live."""
 
+import json
 import re
+import select
 import sys
 import tempfile
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, field
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 from urllib.parse import unquote
-
-from home_data import Entity
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests/support"))
 
@@ -25,10 +26,52 @@ class Event(NamedTuple):
     stream: str
     text: str
 
-    def concerns(self, entity: Entity) -> bool:
-        if entity.name in self.text or re.search(rf"\b{entity.id}\b", self.text):
-            return True
-        return self.stream == entity.measurement and "entity_id=" not in self.text
+
+class Message(NamedTuple):
+    """What a person receives."""
+
+    time_s: int
+    post: dict[str, Any]
+
+    @property
+    def text(self) -> str:
+        return f"{self.post['title']}\n{self.post['message']}"
+
+    def list_alerts(self) -> list[dict[str, Any]]:
+        """Its new and escalated alerts, but no reminders, ends or final states."""
+        return [part for part in self.post["alerts"] if part["excursions"] or (
+            part["kind"] == "incident" and not part["repeat"] + part["is_flapping"])]
+
+
+class Receiver(BaseHTTPRequestHandler):
+    server: "Phone"
+
+    def do_POST(self) -> None:
+        size = int(self.headers["Content-Length"])
+        self.server.post = json.loads(self.rfile.read(size))
+        self.send_response(204)
+        self.end_headers()
+
+    def log_message(self, format: str, *arguments: object) -> None:
+        pass
+
+
+class Phone(HTTPServer):
+    """A grouping webhook, which receives the same messages as ntfy and their parts."""
+
+    post: dict[str, Any]
+
+    def __init__(self) -> None:
+        super().__init__(("127.0.0.1", 0), Receiver)
+        self.options = ["--webhook", f"http://127.0.0.1:{self.server_port}/",
+                        "--webhook-group", "yes"]
+
+    def receive(self, recorder: SteppedRecorder, now_s: int) -> Iterator[Message]:
+        """An idle recorder has sent its requests, and waits for the replies."""
+        while select.select([self], [], [], 0)[0]:
+            self.handle_request()
+            yield Message(now_s, self.post)
+            recorder.settle()
 
 
 @dataclass(frozen=True)
@@ -39,10 +82,15 @@ class Replay:
     options: Sequence[str] = ()
     folder: Path | None = None  # for the state and the log, if they are to be kept
     table: str = ""  # a stream that follows the lines as a CSV file instead
+    messages: list[Message] = field(default_factory=list)  # of the last run
 
     def run(self, lines: Iterable[tuple[int, str]],
             times: Sequence[int]) -> list[Event]:
-        """Stops the clock at each of the times, and writes the lines that are due."""
+        """Stops the clock at each of the times, and writes the lines that are due.
+
+        Returns the events that a program with `notify = all` receives.
+        """
+        self.messages.clear()
         waiting = list(lines)[::-1]
         events: list[Event] = []
         arguments = ["--exec", PROGRAM, "--notify", "all", *self.options]
@@ -53,13 +101,16 @@ class Replay:
             SteppedRecorder(self.build, self.folder or scratch, times[0],
                             self.check_hours) as recorder,
             (recorder.folder / "events").open("a+", errors="replace") as calls,
+            Phone() as phone,
         ):
+            arguments += phone.options
             processes = [recorder.start(*arguments)]
             for now_s in times:
                 if now_s > self.restart_s and len(processes) == 1:
                     recorder.stop()
                     processes.append(recorder.start(*arguments))
                 recorder.advance(now_s)
+                self.messages.extend(phone.receive(recorder, now_s))
                 body = ""
                 while waiting and waiting[-1][0] <= now_s:
                     body += waiting.pop()[1]
@@ -69,6 +120,7 @@ class Replay:
                     recorder.advance(now_s + 1)
                 elif body:
                     recorder.write(body)
+                self.messages.extend(phone.receive(recorder, now_s))
                 for call in calls.readlines():
                     kind, stream, text = call.rstrip().split(" ", 2)
                     events.append(Event(now_s, kind, unquote(stream), text))

@@ -19,16 +19,19 @@ from statistics import median
 import public_data
 from home_data import DAY, HOUR, RECORDINGS, WEEK, Home, format_lines
 from home_faults import FAULTS, LENGTH_S, Fault, add_faults, place_faults
-from home_replay import Event, Replay
+from home_replay import Message, Replay
 from home_rules import measure_rules
 
 COLUMNS = {
-    "healthy": ("Incidents in week 1", "Per later week", "In the absence",
-                "Notifications per week", "Findings per week"),
+    "healthy": ("Alerts in week 1", "Per later week", "In the absence",
+                "Messages per week", "False alerts per week"),
     "faults": tuple(fault.capitalize() for fault in FAULTS),
     "rules": ("Excursions", "Never fired", "Within a minute", "Median delay",
               "Longest delay", "Unexpected"),
 }
+# The entities and days of the faults that the logs contain; model-labelled.
+REAL_FAULTS = {("garden_air_sensor_temperature", "2024-02-13"),
+               ("yellow_room_sensor_humidity", "2024-02-24")}
 
 
 @dataclass
@@ -57,7 +60,7 @@ class Trial:
             day = time.strftime("%a %F %R", time.gmtime(time_s))
             print(f"{self.name}: {day} {text}", file=sys.stderr)
 
-    def record(self, home: Home, end_s: int, run: int | str) -> list[Event]:
+    def record(self, home: Home, end_s: int, run: int | str) -> list[Message]:
         folder = self.args.keep and self.args.keep / f"{self.name}-{run}"
         if folder:
             folder.mkdir(parents=True)
@@ -66,46 +69,56 @@ class Trial:
                   if re.search(self.args.entities, line.partition(",")[0])]
         lines.sort(key=lambda line: line[0])
         times = range(self.span.start, end_s, self.args.step)
-        return replace(self.replay, folder=folder).run(lines, times)
+        replay = replace(self.replay, folder=folder, messages=[])
+        for at, kind, stream, text in replay.run(lines, times):
+            if self.args.verbose > 1:
+                self.note(at, f"{kind} {stream}: {text}")
+        return replay.messages
 
     @cached_property
-    def events(self) -> list[Event]:
+    def messages(self) -> list[Message]:
         return self.record(self.home, self.span.stop, "healthy")
 
     def healthy(self) -> list[object]:
         counts = [0, 0, 0]
+        real_faults = set()
         later_s = self.span.start + WEEK
-        for at, kind, stream, text in self.events:
-            if kind == "incident":
+        for message in self.messages:
+            at = message.time_s
+            day = time.strftime("%F", time.gmtime(at))
+            for alert in message.list_alerts():
                 counts[(at >= later_s) + (at >= self.departure_s)] += 1
-            if kind == "incident" or self.args.verbose > 1:
-                self.note(at, f"{kind} {stream}: {text}")
-        sent = sum(event.kind in ("incident", "resolved") for event in self.events)
+                real_faults |= {fault for fault in REAL_FAULTS
+                                if fault[0] in alert["series"] and fault[1] == day}
+            if message.list_alerts():
+                self.note(at, repr(message.text))
         weeks = len(self.span) / WEEK
         return [counts[0], f"{counts[1] * WEEK / (self.departure_s - later_s):.1f}",
                 counts[2] if self.recording.absent_days else "-",
-                f"{sent / weeks:.1f}", f"{(len(self.events) - sent) / weeks:.1f}"]
+                f"{len(self.messages) / weeks:.1f}",
+                f"{(sum(counts) - len(real_faults)) / weeks:.2f}"]
 
-    def list_reports(self, fault: Fault, events: list[Event]) -> list[Event]:
-        entities = list(filter(fault.affects, self.home))
-        return [event for event in events
-                if event.kind == "incident" and any(map(event.concerns, entities))
-                and 0 <= event.time_s - fault.start_s < LENGTH_S]
+    def list_reports(self, fault: Fault, messages: list[Message]) -> list[Message]:
+        names = [entity.name for entity in self.home if fault.affects(entity)]
+        return [message for message in messages
+                if message.list_alerts() and any(name in message.text for name in names)
+                and 0 <= message.time_s - fault.start_s < LENGTH_S]
 
     def faults(self) -> list[object]:
         starts = range(self.span.start + 10 * DAY, self.departure_s - LENGTH_S)
         delays_s = defaultdict(list)
         for seed in self.args.seeds:
             faults = place_faults(self.home, starts, seed)
-            events = self.record(add_faults(self.home, faults), self.departure_s, seed)
+            sent = self.record(add_faults(self.home, faults), self.departure_s, seed)
             for fault in faults:
-                usual = {each.time_s for each in self.list_reports(fault, self.events)}
-                found = [each for each in self.list_reports(fault, events)
+                usual = {each.time_s
+                         for each in self.list_reports(fault, self.messages)}
+                found = [each for each in self.list_reports(fault, sent)
                          if each.time_s not in usual]
                 delay_s = found[0].time_s - fault.start_s if found else LENGTH_S
                 delays_s[fault.kind].append(delay_s)
                 self.note(fault.start_s, f"seed {seed}, {fault}: " + (
-                    f"{delay_s / HOUR:.1f} h, {len(found)} incidents: {found[0].text}"
+                    f"{delay_s / HOUR:.1f} h, {len(found)} alerts: {found[0].text!r}"
                     if found else "MISSED"))
         return [summarize_delays(delays_s[kind]) for kind in FAULTS]
 
@@ -163,7 +176,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--page", type=Path, help="update the measured rows in this file")
     add("--jobs", type=int, default=1)
     add("-v", "--verbose", action="count", default=0,
-        help="list incidents, faults and wrong firings; twice: all events")
+        help="list alerts, faults and wrong firings; twice: all events")
     return parser.parse_args()
 
 

@@ -196,9 +196,11 @@ def list_alerts(args: argparse.Namespace, lines: Lines) -> list[tuple[int, str]]
     lines.sort(key=lambda line: line[0])
     if args.step:
         times = range(lines[0][0], lines[-1][0] + 2 * args.step, args.step)
-        events = Replay(args.build, times.stop, args.check_hours).run(lines, times)
-        found = [(each.time_s, each.text) for each in events if each.kind == "incident"]
-        return [each for each in found if not OUTAGE.search(each[1])]
+        replay = Replay(args.build, times.stop, args.check_hours)
+        replay.run(lines, times)
+        return [(message.time_s, f"{alert['series']} {message.text}")
+                for message in replay.messages for alert in message.list_alerts()
+                if not message.text.startswith("No data from")]
     with (
         tempfile.TemporaryDirectory(dir="/dev/shm") as folder,
         SteppedRecorder(args.build, folder, lines[-1][0]) as recorder,
