@@ -163,14 +163,14 @@ def record_for(node, notify, rows, first=0):
     return sorted(re.findall(r"^(\w+)(?:.*?{d=(\w+))?", path.read_text(), re.M))
 
 
-def a_leak_sensor_notifies_programs(node):
+def a_first_change_notifies_everyone(node):
     rows = [{**{(f"dry{i}", "wet"): 0 for i in range(8)},
              ("sink", "wet"): row >= 3 * DAY, ("spare", "wet"): row >= 3 * DAY,
              ("loop", "ok"): row < 3 * DAY, ("lamp", "on"): row % DAY > 70}
             for row in range(3 * DAY + 4)]
     assert record_for(node, "all", rows[:3 * DAY]) == []
     learned = node.state
-    kinds = {"incidents": "incident", "findings": "anomaly", "alerts": None}
+    kinds = {"incidents": "incident", "findings": "anomaly", "alerts": "incident"}
     for notify, kind in kinds.items():
         for has_behaviour in True, False:  # release 0.5 saved none
             node.state = node.folder / f"{notify}-{has_behaviour}"
@@ -178,7 +178,7 @@ def a_leak_sensor_notifies_programs(node):
             if not has_behaviour:
                 shutil.rmtree(node.state / "cadence")
             found = record_for(node, notify, rows, 3 * DAY)
-            assert found == [(kind, name) for name in ("loop", "sink") if kind], found
+            assert found == [(kind, name) for name in ("loop", "sink")], found
 
 
 def the_end_of_any_constant_notifies_programs(node):
@@ -190,12 +190,13 @@ def the_end_of_any_constant_notifies_programs(node):
                  ("radio", "linkquality"): 255 * (row < days * DAY),
                  ("lamp", "power"): 40 * (row % DAY > 80)}
                 for row in range(days * DAY + 4)]
-        node.state = node.folder / f"programs-{days}"
-        found = record_for(node, "incidents", rows)
-        assert found == [("incident", f"s{i}") for i in range(len(steps))], found
-        if days == 2:
-            node.state = node.folder / "people"
-            assert record_for(node, "alerts", rows) == []
+        node.state = node.folder / f"people-{days}"
+        found = record_for(node, "alerts", rows)
+        assert found == [("incident", f"s{i}") for i, step in enumerate(steps)
+                         if 0 in step or days == 9], found
+        node.state = node.folder / f"findings-{days}"
+        found = record_for(node, "findings", rows)
+        assert found == [("anomaly", f"s{i}") for i in range(len(steps))], found
 
 
 def a_regularly_tested_alarm_still_notifies(node):
@@ -207,14 +208,12 @@ def a_regularly_tested_alarm_still_notifies(node):
     assert name_devices(events, "incident") == ["smoke"] * 10, events
 
 
-def switches_hide_no_fault_from_people(node):
-    """More of them change than the recorder reports individually."""
-    draw = random.Random(4)
-    rows = [{**{(f"s{i}", "wet"): row >= 2 * DAY for i in range(130)},
-             ("s0", "temp"): draw.gauss(20, 0.1) + 30 * (row > 2 * DAY)}
-            for row in range(2 * DAY + 3)]
+def other_incidents_hide_no_alarm(node):
+    """More states change than the recorder reports individually."""
+    rows = [{**{(f"s{i}", "on"): row >= 2 * DAY for i in range(130)},
+             ("sink", "leak"): row > 2 * DAY} for row in range(2 * DAY + 3)]
     found = record_for(node, "alerts", rows)
-    assert found == [("incident", "s0")] and "further incidents" in node.said, found
+    assert ("incident", "sink") in found and "further incidents" in node.said, found
 
 
 def each_thawing_freezer_is_an_incident(node):
@@ -317,10 +316,10 @@ CASES = (
     faults_are_reported_within_a_day,
     outages_hide_no_later_fault,
     machines_are_not_taken_for_household_use,
-    a_leak_sensor_notifies_programs,
+    a_first_change_notifies_everyone,
     the_end_of_any_constant_notifies_programs,
     a_regularly_tested_alarm_still_notifies,
-    switches_hide_no_fault_from_people,
+    other_incidents_hide_no_alarm,
     each_thawing_freezer_is_an_incident,
     a_lasting_shift_counts_but_sunshine_does_not,
     a_sensor_that_sticks_again_is_not_idle,

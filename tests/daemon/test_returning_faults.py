@@ -6,9 +6,10 @@ Usage: test_returning_faults.py BUILD [CASE...]. Prints TAP.
 
 import math
 import random
+import re
 import sys
 
-from harness import DAY_S, NAMES, NOON
+from harness import DAY_S, NAMES, NOON, stamp
 from tap import run
 from test_failing_targets import HOUR, Web
 from test_incident_truth import make_shop
@@ -58,6 +59,8 @@ def a_machine_that_stops_again_is_reported_again(site):
         days[at >= MIDNIGHT + DAY_S] += send(site, at, *list_rows(at))
     assert [list_kinds(day) for day in days] == [["incident", "resolved"], ["incident"]]
     assert days[0][0]["alert_id"] != days[1][0]["alert_id"]
+    assert "reads 0 " in days[0][1]["message"], days[0][1]
+    assert not re.search("worst value [1-9]", days[0][1]["message"]), days[0][1]
 
 
 def an_incident_that_release_0_7_held_ends_once(site):
@@ -73,9 +76,147 @@ def an_incident_that_release_0_7_held_ends_once(site):
     assert site.hook.kinds() == ["resolved"], site.hook.accepted
 
 
+def warm(site, quiet_hours):
+    """By 14 degrees for 90 minutes. Returns the notifications."""
+    return (site.feed(1.5, lambda hours: 14 * math.sin(hours * math.pi / 1.5))
+            + site.feed(quiet_hours, step_s=2 * HOUR))
+
+
+def a_reported_fault_never_becomes_usual(site):
+    site.open("--watch-days", "0")
+    for count in range(9):
+        sent = warm(site, 22)
+        assert list_kinds(sent)[0] == "incident", (count, sent)
+        assert sent[-1]["kind"] == "resolved", (count, sent)
+        assert re.search(r"worst value -[7-9]", sent[-1]["message"]), sent[-1]
+        assert count == 0 or "again far from the usual" in sent[0]["message"], sent
+        if count == 4:
+            site.stop()
+            site.start(*site.words)
+
+
+def only_a_daily_level_is_accepted_by_an_acknowledgement(site):
+    site.open("--watch-days", "0")
+    for quiet_hours, counts in (70, [1, 1, 1, 1]), (22, [1] * 7 + [0, 0]):
+        site.feed(1, 14)
+        site.acknowledge()
+        site.feed(quiet_hours, step_s=2 * HOUR)
+        found = [int("incident" in list_kinds(warm(site, quiet_hours))) for _ in counts]
+        assert found == counts, found
+
+
+def entity(name, device_class, domain="binary_sensor"):
+    return lambda is_on: (
+        f"{domain}.{name},domain={domain},entity_id={name} value={is_on:d},"
+        f'state="{"on" if is_on else "off"}",device_class_str="{device_class}"')
+
+
+ALARMS = (
+    (lambda x: f"zigbee,topic=sink battery=90,water_leak={x}", "leak"),
+    (lambda x: f"zigbee,topic=hall smoke={x}", "smoke"),
+    (lambda x: f"boiler gasAlarm={x:d}i", "gas"),
+    (lambda x: f"garage carbon_monoxide={x:.1f}", "gas"),
+    (lambda x: f'smoke,room=attic state="{"ON" if x else "OFF"}"', "smoke"),
+    (lambda x: f"shelly flood:0.alarm={x}", "leak"),
+    (entity("keller", "moisture"), "leak"),
+    (entity("flur", "smoke"), "smoke"),
+)
+OTHER_STATES = (
+    lambda x: f"zigbee,topic=smoke battery_low={x}",
+    lambda x: f"house vegas={x}",
+    entity("smoke", "battery"),
+    entity("gas", "outlet", "switch"),
+)
+
+
+def a_declared_alarm_is_reported_each_time(site):
+    start(site, "--series", "spare alerts=off")
+    time_s = NOON
+    for form, word in ALARMS:
+        for is_on, kinds in ((True, ["incident"]), (True, []), (False, ["resolved"]),
+                             (False, []), (True, ["incident"]), (False, ["resolved"])):
+            time_s += 5
+            sent = send(site, time_s, form(is_on), f"spare leak={is_on}",
+                        f"meter gas={time_s - NOON + 1}",
+                        *(other(is_on) for other in OTHER_STATES))
+            assert list_kinds(sent) == kinds, (form(is_on), sent)
+            assert all(f"{word} detected" in each["message"] for each in sent), sent
+
+
+def an_alarm_in_a_table_spans_restarts(site):
+    start(site, "--post", "t")
+    for step, word in enumerate(("false", "true", "true", "false", "TRUE")):
+        site.advance(NOON + 60 * (step + 1))
+        site.post("/api/v1/streams/t/samples",
+                  f"time,leak\n{stamp(round(site.now_s))},{word}\n")
+        send(site, round(site.now_s) + 2)
+        site.stop()
+        site.start(*site.words)
+    assert site.hook.kinds() == ["incident", "resolved", "incident"], site.hook.accepted
+
+
+def a_sensor_that_sends_only_its_alarm_notifies_each_time(site):
+    start(site)
+    for time_s in DAY_S, 2 * DAY_S, 3 * DAY_S, 3 * DAY_S + HOUR, 7 * DAY_S:
+        sent = send(site, NOON + time_s, "rf,id=cellar smoke=1")
+        sent += send(site, NOON + time_s + 5, "rf,id=cellar smoke=1")
+        assert list_kinds(sent) == ["incident"] and len(site.active()) == 1, sent
+    assert len({each["alert_id"] for each in site.hook.accepted}) == 5
+
+
+def a_rule_for_an_alarm_adds_no_second_message(site):
+    start(site, "--rule", "wet: sink:leak = true")
+    for step in range(1, 6):
+        send(site, NOON + 5 * step, f"sink leak={step in (2, 3)}")
+    assert site.hook.kinds() == ["firing", "recovered"], site.hook.accepted
+
+
+def a_flapping_alarm_is_summarised(site):
+    start(site, "--webhook-group", "yes")
+    for minute in range(1, 160):
+        send(site, NOON + 60 * minute, f"sink leak={minute < 120 and minute % 4 == 1}")
+    parts = [part for each in site.hook.accepted for part in each["alerts"]]
+    assert sum(part["excursions"] for part in parts) == 30, parts
+    assert any(part["is_flapping"] for part in parts) and len(parts) < 12, parts
+    assert parts[-1]["state"] == "ended" and not parts[-1]["is_flapping"], parts
+
+
+def another_state_alerts_on_its_first_change_after_a_day(site):
+    start(site, "--watch-days", "0")
+    forms = (*OTHER_STATES, lambda x: f"pump ok={not x}", lambda x: f"door open={x:d}")
+    send(site, NOON + 5, *(form(False) for form in forms), "lamp on=false")
+    assert not send(site, NOON + HOUR, "lamp on=true")
+    site.stop()
+    site.start(*site.words)
+    for day, count in (2, len(forms)), (3, 0), (6, 0):
+        sent = send(site, NOON + day * DAY_S, f"lamp on={day == 3}",
+                    *(form(day % 2 == 0) for form in forms))
+        sent += send(site, NOON + day * DAY_S + 5)
+        assert list_kinds(sent) == ["incident"] * count, sent
+        assert all("for the first time" in each["message"] for each in sent), sent
+
+
+def a_sampled_door_sends_one_message(site):
+    start(site, "--watch-days", "0")
+    site.write("".join(f"zigbee,topic=door contact=true {at}000000000\n"
+                       for at in range(NOON - 3 * DAY_S, NOON + 1, 900)))
+    for row in range(1, 3 * 96):
+        send(site, NOON + 900 * row, f"zigbee,topic=door contact={row % 40 > 3}")
+    assert site.hook.kinds() == ["incident"], site.hook.accepted
+
+
 CASES = [
     a_machine_that_stops_again_is_reported_again,
     an_incident_that_release_0_7_held_ends_once,
+    a_reported_fault_never_becomes_usual,
+    only_a_daily_level_is_accepted_by_an_acknowledgement,
+    a_declared_alarm_is_reported_each_time,
+    an_alarm_in_a_table_spans_restarts,
+    a_sensor_that_sends_only_its_alarm_notifies_each_time,
+    a_rule_for_an_alarm_adds_no_second_message,
+    a_flapping_alarm_is_summarised,
+    another_state_alerts_on_its_first_change_after_a_day,
+    a_sampled_door_sends_one_message,
 ]
 
 if __name__ == "__main__":

@@ -17,6 +17,7 @@
 /* Real numbers and text for the detector of qres/anomaly.h. */
 
 #define ANOMALY_REASON_SIZE       192
+#define ANOMALY_RELAPSE           14 /* a reported fault has returned */
 #define ANOMALY_RUNAWAY           15 /* kinds of anomaly_escalate() */
 #define ANOMALY_FROZEN            16
 #define ANOMALY_SENSITIVITY_RANGE "a number from 0.01 to 10"

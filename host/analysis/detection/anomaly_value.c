@@ -75,6 +75,9 @@ static const struct wording wordings[] = {
                          " has moved far from the earlier range, "
                          "past the alert threshold of ",
                          false},
+    [ANOMALY_RELAPSE] = {"relapse", "",
+                         " is again far from the usual range, which ends at ",
+                         false},
     [ANOMALY_FROZEN] = {"stuck", "the value is stuck at ",
                         "; repeated readings: ", false},
     [QRES_ANOMALY_RESET] = {"reset", "the counter fell to ", " from ", false},
@@ -125,7 +128,7 @@ void anomaly_reason(const struct qres_anomaly_event *event, double value,
 
     write_figure(observed, unit + fmin(coarse, fabs(observed) * precision),
                  figures[0]);
-    if (event->kind == ANOMALY_RUNAWAY) {
+    if (event->kind == ANOMALY_RUNAWAY || event->kind == ANOMALY_RELAPSE) {
         precision = 0.005; /* a computed threshold, not a reading */
     }
     write_figure(nearest, unit + fmin(coarse, fabs(nearest) * precision),

@@ -61,6 +61,12 @@ bool excursion_is_far(const struct alert *alert, const char *column) {
     return found != NULL && (found->flags & EXCURSION_FAR) != 0;
 }
 
+bool excursion_is_outside(const struct alert *alert, const char *column) {
+    const struct excursion *found = find_excursion(&alert->incident, column);
+
+    return found != NULL && measure_distance(found, found->last) > 0;
+}
+
 bool excursion_includes(const struct alert *alert, const char *column,
                         double value) {
     const struct excursion *found = find_excursion(&alert->incident, column);
@@ -86,7 +92,7 @@ static struct excursion begin_excursion(const char *column,
 }
 
 /* A full incident gives up a column that has stayed near its usual range. */
-void excursion_begin(struct alert_store *store, const struct alert *found,
+bool excursion_begin(struct alert_store *store, const struct alert *found,
                      const char *column,
                      const struct incident_reading *reading) {
     const struct excursion added =
@@ -99,7 +105,7 @@ void excursion_begin(struct alert_store *store, const struct alert *found,
     size_t at = count;
 
     if (find_excursion(&alert.incident, column) != NULL) {
-        return;
+        return false;
     }
     for (size_t i = 0; i < count; i++) {
         all[i] = alert.incident.excursions[i];
@@ -110,12 +116,12 @@ void excursion_begin(struct alert_store *store, const struct alert *found,
         }
     }
     if (at == EXCURSION_MAX) {
-        return;
+        return false;
     }
     all[at] = added;
     alert.incident.excursions = all;
     alert.incident.excursion_count = (uint8_t)(count + (at == count));
-    (void)alert_list_put(&store->list, &alert);
+    return alert_list_put(&store->list, &alert);
 }
 
 /* Between far and nearly usual, a series keeps its state. */
@@ -143,26 +149,19 @@ static void follow_state(struct alert *alert, struct excursion *excursion,
         (distance > 0 &&
          reading->time_s <= alert->start_s + INCIDENT_ONSET_S)) {
         excursion->held_s = reading->time_s;
-        incident_prolong(alert, alert->incident.until_s, reading->hold_s);
+        incident_prolong(alert, alert->incident.until_s,
+                         distance > 0 && !is_far ? reading->hold_s : 0);
     }
 }
 
 /* Returns whether the journal lacks a notable change. */
 static bool follow_values(struct excursion *excursion,
-                          const struct incident_reading *reading,
-                          bool has_fault) {
+                          const struct incident_reading *reading) {
     double value = reading->value;
-    double departure = value - reading->expected;
     bool is_notable =
         value < excursion->lowest || value > excursion->highest ||
         fabs(value - excursion->last) > measure_width(excursion) / 4;
 
-    /* Within the usual range, as at 0 W, the time of day shows the fault. */
-    if ((has_fault || excursion->last_s == 0 ||
-         measure_distance(excursion, value) > 0) &&
-        fabs(departure) > fabs(excursion->departure)) {
-        excursion->departure = departure;
-    }
     excursion->lowest = fmin(excursion->lowest, value);
     excursion->highest = fmax(excursion->highest, value);
     excursion->last = value;
@@ -240,8 +239,7 @@ void excursion_observe(struct alert_store *store, struct alert *alert,
     incident->is_observed = true;
     flags = excursion->flags;
     is_first = excursion->last_s == 0;
-    incident->is_unsaved |=
-        follow_values(excursion, reading, incident->faults[0] != '\0');
+    incident->is_unsaved |= follow_values(excursion, reading);
     /* A column that fails along with another one has the same cause. */
     if (excursion->far_s == 0 && reading->time_s <= incident->until_s &&
         excursions_have(incident, EXCURSION_FAR)) {
@@ -276,11 +274,10 @@ static void describe_worst(const struct excursion *excursion,
                    (excursion->lowest < excursion->low);
     double above = measure_distance(excursion, excursion->highest) *
                    (excursion->highest > excursion->high);
-    bool is_high = fmax(above, below) > measure_width(excursion) / 2
-                       ? above > below
-                       : excursion->departure > 0;
+    bool is_high = above > below;
 
-    if (!isfinite(measure_width(excursion))) { /* as for a counter */
+    /* Near the usual range, as at 0 W, the extremes may be healthy readings. */
+    if (fmax(above, below) <= measure_width(excursion) / 2) {
         return;
     }
     format_value(is_high ? excursion->highest : excursion->lowest,
@@ -324,7 +321,7 @@ void excursions_describe(const struct alert *alert,
 static void list_reals(struct excursion *excursion, double *out[REAL_COUNT]) {
     double *const reals[REAL_COUNT] = {
         &excursion->low,         &excursion->high,       &excursion->lowest,
-        &excursion->highest,     &excursion->last,       &excursion->departure,
+        &excursion->highest,     &excursion->last,       NULL /* reserved */,
         &excursion->reported[0], &excursion->reported[1]};
 
     memcpy(out, reals, sizeof reals);
@@ -348,7 +345,8 @@ size_t excursions_format(const struct alert *alert,
             each.column, each.flags, each.last_s, each.far_s, each.back_s);
         list_reals(&each, reals);
         for (size_t k = 0; k < REAL_COUNT; k++) {
-            size += sprintf(out + size, " %.15g", *reals[k]);
+            size +=
+                sprintf(out + size, " %.15g", reals[k] != NULL ? *reals[k] : 0);
         }
     }
     size += sprintf(out + size, "\t%" PRIu64 "\n", alert_id(alert));
@@ -378,7 +376,9 @@ static bool parse_excursion(char *text, struct excursion *excursion) {
                                     .back_s = (int64_t)words[4]};
     list_reals(excursion, reals);
     for (size_t i = 0; i < REAL_COUNT; i++) {
-        *reals[i] = words[WORD_COUNT - REAL_COUNT + i];
+        if (reals[i] != NULL) {
+            *reals[i] = words[WORD_COUNT - REAL_COUNT + i];
+        }
     }
     return excursion->low <= excursion->high;
 }

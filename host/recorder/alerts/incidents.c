@@ -23,6 +23,7 @@
 #define FAULT_SIZE   (COLUMN_MAX + 16)
 #define NAMED_MAX    3 /* further columns in the text of an event */
 
+#define ALARM         (1u << 10)
 #define RECURRING     (1u << 11) /* see incident_subject() */
 #define WITHHELD      (1u << 12)
 #define MUTED         (1u << 13)
@@ -126,7 +127,7 @@ static bool is_within(const struct alert *alert, int64_t time_s,
 
 static unsigned collect_kinds(const struct incident_finding *finding) {
     return 1u << finding->key.kind | (finding->is_stuck ? STUCK_ANOMALY : 0) |
-           (finding->is_switch ? WITHHELD : 0);
+           (finding->is_alarm ? ALARM : 0);
 }
 
 static bool has_same_cause(const struct alert *alert,
@@ -145,12 +146,11 @@ static bool has_same_cause(const struct alert *alert,
     if (is_outage != ((incident->kinds & OUTAGE_KINDS) != 0)) {
         return false;
     }
-    /* Nor may an incident that people do not receive hide one that they do. */
-    if (match->finding->is_switch != incident_is_switch(alert)) {
+    if (match->finding->is_alarm || incident_is_alarm(alert)) {
         return false;
     }
     /* A second incident could be resolved while the freezer is still warm. */
-    if (is_active && excursion_is_far(alert, match->column)) {
+    if (is_active && excursion_is_outside(alert, match->column)) {
         return true;
     }
     /* When a device freezes, its slow columns were constant already. */
@@ -415,6 +415,11 @@ void incident_restore(struct alert *alert) {
         incident->hold_s > HOLD_MIN_S) {
         incident->hold_s = HOLD_MIN_S;
     }
+    /* People did not receive that of a switch, so nothing may join it. */
+    if ((incident->kinds & (WITHHELD | OUTAGE_KINDS)) == WITHHELD &&
+        incident->state == INCIDENT_REPORTED) {
+        incident->state = INCIDENT_RESOLVED;
+    }
 }
 
 void incident_worsen(struct alert_store *store, const struct alert *fault) {
@@ -435,24 +440,72 @@ void incident_worsen(struct alert_store *store, const struct alert *fault) {
     }
 }
 
+/* ---- alarms ------------------------------------------------------------- */
+
+bool incident_is_alarm(const struct alert *alert) {
+    return (alert->incident.kinds & ALARM) != 0;
+}
+
+static bool is_sounding(const struct alert *alert) {
+    return incident_is_alarm(alert) && alert->incident.cleared_s == 0;
+}
+
+static void match_alarm(void *context, struct alert *alert) {
+    struct incident_match *match = context;
+
+    if (is_sounding(alert) &&
+        (match->found == NULL || alert->incident.state != INCIDENT_LATE) &&
+        find_entry(alert->incident.columns, match->column) != NULL) {
+        match->found = alert;
+    }
+}
+
+static const struct alert *find_alarm(struct alert_store *store,
+                                      const struct alert_key *series) {
+    struct incident_match match;
+
+    begin_match(&match, series);
+    alert_list_visit_key(&store->list, &match.key, true, match_alarm, &match);
+    return match.found;
+}
+
+bool incident_has_alarm(struct alert_store *store, struct alert_key series) {
+    const struct alert *found = find_alarm(store, &series);
+
+    return found != NULL && found->incident.state != INCIDENT_LATE;
+}
+
+void incident_clear_alarm(struct alert_store *store, struct alert_key series,
+                          int64_t time_s, bool is_replaced) {
+    const struct alert *found = find_alarm(store, &series);
+
+    if (found != NULL) {
+        struct alert alert = *found;
+        struct incident *incident = &alert.incident;
+
+        incident->cleared_s = time_s > alert.start_s ? time_s : alert.start_s;
+        incident->hold_s = 0;
+        if (is_replaced && incident->state == INCIDENT_REPORTED) {
+            alert.end_s = incident->cleared_s;
+        }
+        alert_store_put(store, &alert);
+    }
+}
+
 /* ---- readings ----------------------------------------------------------- */
 
 struct observation {
     struct incident_match match;
     struct alert_store *store;
     const struct incident_reading *reading;
-    bool is_listed;
+    unsigned flags;
 };
 
-static bool follows_column(struct observation *seen,
+static bool follows_column(const struct observation *seen,
                            const struct alert *alert) {
-    bool is_followed =
-        (alert->incident.kinds & (OUTAGE_KINDS | WITHHELD)) == 0 &&
-        alert->incident.state != INCIDENT_LATE &&
-        find_entry(alert->incident.columns, seen->match.column) != NULL;
-
-    seen->is_listed |= is_followed;
-    return is_followed;
+    return (alert->incident.kinds & (OUTAGE_KINDS | WITHHELD | ALARM)) == 0 &&
+           alert->incident.state != INCIDENT_LATE &&
+           find_entry(alert->incident.columns, seen->match.column) != NULL;
 }
 
 static void begin_following(void *context, struct alert *alert) {
@@ -465,8 +518,9 @@ static void begin_following(void *context, struct alert *alert) {
         reading.low = fmin(reading.low, reading.known_low);
         reading.high = fmax(reading.high, reading.known_high);
     }
-    if (follows_column(seen, alert)) {
-        excursion_begin(seen->store, alert, seen->match.column, &reading);
+    if (follows_column(seen, alert) &&
+        excursion_begin(seen->store, alert, seen->match.column, &reading)) {
+        seen->flags |= READING_FIRST;
     }
 }
 
@@ -474,13 +528,17 @@ static void follow_reading(void *context, struct alert *alert) {
     struct observation *seen = context;
 
     if (follows_column(seen, alert)) {
+        seen->flags |= READING_FOLLOWED;
+        if (alert_marks_find(&seen->store->marks, alert_id(alert)) != NULL) {
+            seen->flags |= READING_ACKNOWLEDGED;
+        }
         excursion_observe(seen->store, alert, seen->match.column,
                           seen->reading);
     }
 }
 
-bool incident_observe(struct alert_store *store,
-                      const struct incident_reading *reading) {
+unsigned incident_observe(struct alert_store *store,
+                          const struct incident_reading *reading) {
     struct observation seen = {.store = store, .reading = reading};
 
     begin_match(&seen.match, &reading->key);
@@ -488,7 +546,7 @@ bool incident_observe(struct alert_store *store,
                          &seen);
     alert_list_visit_key(&store->list, &seen.match.key, true, follow_reading,
                          &seen);
-    return seen.is_listed;
+    return seen.flags;
 }
 
 static void match_any(void *context, struct alert *alert) {
@@ -626,6 +684,7 @@ void incident_describe(const struct alert *alert,
                        " and %u more", count - NAMED_MAX);
     }
     excursions_describe(alert, report);
+    report->is_far |= is_sounding(alert);
 }
 
 struct alert incident_bring_up_to_date(struct alert_list *list,
@@ -743,8 +802,7 @@ static bool is_held_by_readings(const struct incident_tick *tick,
                                 const struct alert *alert) {
     const struct alert_mark *seen;
 
-    if (alert->incident.is_exempt ||
-        !excursions_have(&alert->incident, EXCURSION_FAR)) {
+    if (alert->incident.is_exempt) {
         return false;
     }
     seen = alert_marks_find(&tick->store->marks, alert_id(alert));
@@ -763,7 +821,8 @@ static bool is_over(const struct incident_tick *tick,
     if (incident->state == INCIDENT_RESOLVED) { /* and continued by 0.7 */
         return true;
     }
-    if (excursions_have(incident, EXCURSION_FAR)) {
+    if (excursions_have(incident, EXCURSION_FAR) ||
+        (is_sounding(alert) && incident->state != INCIDENT_LATE)) {
         return !is_held_by_readings(tick, alert);
     }
     return incident->state == INCIDENT_LATE ||
@@ -799,7 +858,7 @@ static void advance_incident(void *context, struct alert *active) {
     }
     if (incident->state == INCIDENT_REPORTED &&
         (incident->kinds & GROUPED) == 0 &&
-        ((incident->kinds & FAULT_KINDS) != 0 ||
+        ((incident->kinds & (FAULT_KINDS | ALARM)) != 0 ||
          excursions_have(incident, EXCURSION_FAR | EXCURSION_LASTING))) {
         if (!report_incident(tick, &alert, true)) {
             return;
@@ -826,10 +885,6 @@ void incidents_tick(struct alert_store *store, incident_reporter *report,
 
 bool incident_is_withheld(const struct alert *alert) {
     return (alert->incident.kinds & WITHHELD) != 0;
-}
-
-bool incident_is_switch(const struct alert *alert) {
-    return (alert->incident.kinds & (WITHHELD | OUTAGE_KINDS)) == WITHHELD;
 }
 
 bool incident_is_offline(const struct alert *alert) {

@@ -73,7 +73,6 @@ struct excursion {
     double lowest; /* of the readings */
     double highest;
     double last;
-    double departure;   /* the largest one from the daily profile */
     double reported[2]; /* distances below and above the range, in events */
     int64_t last_s;     /* timestamps */
     int64_t far_s;      /* when it last went far from the range */
@@ -341,7 +340,7 @@ struct incident_finding {
     bool is_weak;     /* it can join an incident, but not open or prolong one */
     bool is_late;     /* it comes from a late row */
     bool is_restored; /* an earlier run has reported it */
-    bool is_switch;   /* see incident_is_switch() */
+    bool is_alarm;    /* see incident_is_alarm() */
 };
 
 void incident_add(struct alert_store *store,
@@ -356,8 +355,7 @@ uint64_t incident_subject(const struct alert *alert);
 struct incident_reading {
     struct alert_key key; /* of its series */
     double value;
-    double expected; /* at this time of day */
-    double low;      /* the usual range, as the detector knows it now */
+    double low; /* the usual range, as the detector knows it now */
     double high;
     double known_low; /* that range, extended to all values that it knows */
     double known_high;
@@ -365,15 +363,29 @@ struct incident_reading {
     int64_t hold_s; /* how long it must be back before its incident ends */
 };
 
+enum {
+    READING_FOLLOWED = 1,
+    READING_FIRST = 2, /* that an incident has received */
+    READING_ACKNOWLEDGED = 4
+};
+
 /*
  * Keeps the incidents of the series active while it is far from normal, and
- * reports them again if it gets much worse. If it returns false, the series has
- * no incident until `incident_version` changes.
+ * reports them again if it gets much worse. Returns those flags. If there are
+ * none, the series has no incident until `incident_version` changes.
  */
-bool incident_observe(struct alert_store *store,
-                      const struct incident_reading *reading);
+unsigned incident_observe(struct alert_store *store,
+                          const struct incident_reading *reading);
 /* Whether the device of a series has any active incident. */
 bool incident_is_on_device(struct alert_store *store, struct alert_key series);
+
+/* Whether it stands for the alarm of a leak, smoke or gas sensor. */
+bool incident_is_alarm(const struct alert *alert);
+/* Whether such a series has an alarm that is not over. */
+bool incident_has_alarm(struct alert_store *store, struct alert_key series);
+/* Ends that, if it has. If another alarm replaces it, no end is reported. */
+void incident_clear_alarm(struct alert_store *store, struct alert_key series,
+                          int64_t time_s, bool is_replaced);
 
 enum outage_role {
     OUTAGE_LEADER,
@@ -442,8 +454,6 @@ void incidents_tick(struct alert_store *store, incident_reporter *report,
 bool incident_is_offline(const struct alert *alert);
 /* Its events are redundant, because another alert covers it. */
 bool incident_is_withheld(const struct alert *alert);
-/* It reports a rare change of a switch or constant, and stays withheld. */
-bool incident_is_switch(const struct alert *alert);
 /* These two invalidate `alert`. */
 void incident_set_withheld(struct alert_store *store, const struct alert *alert,
                            bool is_withheld);

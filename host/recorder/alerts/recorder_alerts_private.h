@@ -74,8 +74,8 @@ struct excursion_record {
     uint8_t count;
 };
 
-/* Adds the column's excursion. If it is new, `found` becomes invalid. */
-void excursion_begin(struct alert_store *store, const struct alert *found,
+/* Adds the column's excursion. True if it is new; `found` is then invalid. */
+bool excursion_begin(struct alert_store *store, const struct alert *found,
                      const char *column,
                      const struct incident_reading *reading);
 /* Updates a listed incident in place, and can replace it. */
@@ -85,6 +85,7 @@ void excursion_observe(struct alert_store *store, struct alert *alert,
 /* Whether the value is far from the column's usual range. */
 bool excursion_includes(const struct alert *alert, const char *column,
                         double value);
+bool excursion_is_outside(const struct alert *alert, const char *column);
 bool excursion_is_far(const struct alert *alert, const char *column);
 /* Whether any excursion has one of these flags. */
 bool excursions_have(const struct incident *incident, unsigned flags);

@@ -99,7 +99,7 @@ struct hook {
         struct hook_quota summaries;
         uint64_t omitted;
         char stream[ALERT_TEXT_SIZE]; /* of the last omitted one */
-    } incidents[3]; /* that begin, that are resolved, and those of switches */
+    } incidents[2];                   /* that begin, and that are resolved */
     uint64_t disk_key_id; /* the `unwritten` alert that stands for all; or 0 */
     uint64_t identity;    /* of the recorder, in its `unprotected` alerts */
     bool has_stored_rows; /* in this run */

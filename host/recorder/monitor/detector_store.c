@@ -10,6 +10,7 @@
 #include "recorder_monitor_private.h"
 
 #include <errno.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,6 +33,7 @@ enum detector_file {
     FILE_HISTORY,
     FILE_SHAPE,
     FILE_PEERS,
+    FILE_RANGES,
     FILE_END
 };
 
@@ -44,7 +46,8 @@ static const struct {
 } detector_files[] = {{"bin", RECORD_SIZE},
                       {"history", EXTRA_SIZE(ANOMALY_HISTORY_PACKED_SIZE + 8)},
                       {"shape", EXTRA_SIZE(QRES_WAVEFORM_PACKED_SIZE)},
-                      {"peers", EXTRA_SIZE(INHERITANCE_PACKED_SIZE)}};
+                      {"peers", EXTRA_SIZE(INHERITANCE_PACKED_SIZE)},
+                      {"ranges", EXTRA_SIZE(32)}};
 
 #define CHUNK_SIZE   65536 /* copied for the worker at a time */
 #define SAVE_MIN_S   2
@@ -59,7 +62,7 @@ struct detector_save {
     enum detector_file part;
     int error; /* errno */
     bool is_last;
-    bool has_peers; /* some detector had an inheritance at the start */
+    unsigned parts; /* a bit for each file that had records at the start */
     size_t next;    /* detector */
     size_t size;
     uint8_t records[CHUNK_SIZE];
@@ -113,11 +116,11 @@ static struct stored_detector *find_or_add(struct detector_store *store,
     STATE_PATH("%s/detectors/%s.%s", (store)->saver->state, (store)->stream,   \
                extension)
 
-static enum detector_file next_detector_file(const struct detector_store *store,
-                                             enum detector_file part) {
-    return part == FILE_HISTORY && !store->saver->has_shape
-               ? FILE_PEERS
-               : (enum detector_file)(part + 1);
+static bool has_record(const struct stored_detector *detector,
+                       enum detector_file part) {
+    return (part != FILE_SHAPE || detector->waveform != NULL) &&
+           (part != FILE_PEERS || detector->inherited != NULL) &&
+           (part != FILE_RANGES || detector->usual.low < detector->usual.high);
 }
 
 bool detector_store_inherit(struct detector_store *store,
@@ -127,7 +130,6 @@ bool detector_store_inherit(struct detector_store *store,
     if (detector->inherited == NULL) {
         return false;
     }
-    store->inheritance_count++;
     store->saver->inheritance_count++;
     return true;
 }
@@ -135,7 +137,6 @@ bool detector_store_inherit(struct detector_store *store,
 void detector_store_disinherit(struct detector_store *store,
                                struct stored_detector *detector) {
     if (detector->inherited != NULL) {
-        store->inheritance_count--;
         store->saver->inheritance_count--;
         free(detector->inherited);
         detector->inherited = NULL;
@@ -160,6 +161,21 @@ static bool parse_record(const uint8_t *record,
                qres_crc32c(0, record, RECORD_CHECKSUM_AT) &&
            qres_anomaly_unpack(&detector->state, record + RECORD_STATE_AT) ==
                QRES_OK;
+}
+
+static bool parse_range(const uint8_t *bytes, struct usual_range *out) {
+    const uint64_t ends[] = {qres_load64(bytes), qres_load64(bytes + 8)};
+    struct usual_range range = {.left_ms = qres_int64(qres_load64(bytes + 16)),
+                                .acknowledged_ms =
+                                    qres_int64(qres_load64(bytes + 24))};
+
+    memcpy(&range.low, &ends[0], sizeof range.low);
+    memcpy(&range.high, &ends[1], sizeof range.high);
+    if (!(range.low < range.high) || !isfinite(range.high - range.low)) {
+        return false;
+    }
+    *out = range;
+    return true;
 }
 
 static bool load_record(struct detector_store *store, enum detector_file part,
@@ -191,6 +207,9 @@ static bool load_record(struct detector_store *store, enum detector_file part,
     if (found != NULL && part == FILE_SHAPE) {
         return qres_waveform_unpack(found->waveform,
                                     record + DETECTOR_ID_SIZE) == QRES_OK;
+    }
+    if (found != NULL && part == FILE_RANGES) {
+        return parse_range(record + DETECTOR_ID_SIZE, &found->usual);
     }
     if (found != NULL) {
         found->finding_ms = qres_int64(qres_load64(record + size - 8));
@@ -252,9 +271,10 @@ static void sweep_detectors(struct detector_store *store, uint32_t elapsed_s) {
 
 static void load_detectors_once(struct detector_store *store) {
     if (!store->is_loaded && store->saver->state != NULL) {
-        for (enum detector_file part = FILE_STATE; part != FILE_END;
-             part = next_detector_file(store, part)) {
-            load_detectors(store, part);
+        for (enum detector_file part = FILE_STATE; part != FILE_END; part++) {
+            if (part != FILE_SHAPE || store->saver->has_shape) {
+                load_detectors(store, part);
+            }
         }
     }
     store->is_loaded = true;
@@ -309,6 +329,7 @@ static void reset_detector(struct detector_store *store,
     }
     detector_store_disinherit(store, detector);
     detector->last_ns = INT64_MIN;
+    detector->usual = (struct usual_range){0};
     detector->finding_ms = 0;
     detector->event_count = 0;
     detector->idle_s = IDLE_MAX_S + 1;
@@ -348,12 +369,29 @@ static bool begin_save(struct detector_store *store) {
     }
     sweep_detectors(store, 0);
     save->work.data = store;
-    save->has_peers = store->inheritance_count != 0;
+    save->parts = 1u << FILE_STATE | 1u << FILE_HISTORY;
+    for (size_t i = 0; i < store->detectors.count; i++) {
+        for (enum detector_file part = FILE_SHAPE; part != FILE_END; part++) {
+            save->parts |= (unsigned)has_record(store->detectors.items[i], part)
+                           << part;
+        }
+    }
     store->save = save;
     store->saver->is_busy = true;
     store->saved_s = store->age_s;
     store->has_changed = false;
     return true;
+}
+
+static void pack_range(const struct usual_range *range, uint8_t *bytes) {
+    uint64_t ends[2];
+
+    memcpy(&ends[0], &range->low, sizeof range->low);
+    memcpy(&ends[1], &range->high, sizeof range->high);
+    qres_store64(bytes, ends[0]);
+    qres_store64(bytes + 8, ends[1]);
+    qres_store64(bytes + 16, (uint64_t)range->left_ms);
+    qres_store64(bytes + 24, (uint64_t)range->acknowledged_ms);
 }
 
 static void pack_record(const struct stored_detector *detector,
@@ -371,6 +409,8 @@ static void pack_record(const struct stored_detector *detector,
         anomaly_history_pack(&detector->history, record + DETECTOR_ID_SIZE);
     } else if (part == FILE_PEERS) {
         inheritance_pack(detector->inherited, record + DETECTOR_ID_SIZE);
+    } else if (part == FILE_RANGES) {
+        pack_range(&detector->usual, record + DETECTOR_ID_SIZE);
     } else {
         qres_waveform_pack(detector->waveform, record + DETECTOR_ID_SIZE);
     }
@@ -387,7 +427,7 @@ static void fill_chunk(const struct detector_store *store) {
         const struct stored_detector *detector =
             store->detectors.items[save->next];
 
-        if (save->part != FILE_PEERS || detector->inherited != NULL) {
+        if (has_record(detector, save->part)) {
             pack_record(detector, save->part, save->records + save->size);
             save->size += record_size;
         }
@@ -423,20 +463,26 @@ static void write_chunk(const struct detector_store *store) {
     save->file = NULL;
     if (save->error != 0) {
         (void)remove(temporary);
-    } else if (save->part == FILE_STATE && !store->saver->has_shape) {
-        (void)remove(DETECTOR_PATH(store, "shape")); /* it is outdated now */
-    } else if (save->part == FILE_HISTORY && !save->has_peers) {
-        (void)remove(DETECTOR_PATH(store, "peers"));
+        return;
+    }
+    /* The optional files that get no records are outdated now. */
+    for (enum detector_file part = FILE_SHAPE;
+         save->part == FILE_STATE && part != FILE_END; part++) {
+        if ((save->parts >> part & 1) == 0) {
+            (void)remove(DETECTOR_PATH(store, detector_files[part].extension));
+        }
     }
 }
 
 /* After a chunk: whether another follows, in this file or the next. */
 static bool advance_save(const struct detector_store *store) {
     struct detector_save *save = store->save;
-    enum detector_file next = next_detector_file(store, save->part);
+    enum detector_file next = save->part;
 
-    if (save->file == NULL && save->error == 0 &&
-        next != (save->has_peers ? FILE_END : FILE_PEERS)) {
+    do {
+        next++;
+    } while (next != FILE_END && (save->parts >> next & 1) == 0);
+    if (save->file == NULL && save->error == 0 && next != FILE_END) {
         save->part = next;
         save->next = 0;
         return true;

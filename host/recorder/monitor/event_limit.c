@@ -12,8 +12,7 @@
 #include "stream_monitor.h"
 #include "wall_clock.h"
 
-#define MINUTE_S     60
-#define SWITCH_QUOTA 2 /* in hook->incidents */
+#define MINUTE_S 60
 
 /* Also false after the clock was set back. */
 static bool is_within_minute(int64_t start_s, int64_t now_s) {
@@ -79,9 +78,7 @@ static bool on_incident(void *context, const char *kind,
                         const struct alert *alert, const char *text) {
     struct hook *hook = context;
     struct incident_quota *quota =
-        &hook->incidents[incident_is_switch(alert)
-                             ? SWITCH_QUOTA
-                             : strcmp(kind, "resolved") == 0];
+        &hook->incidents[strcmp(kind, "resolved") == 0];
     int64_t now_s = wall_clock_s();
     const char *stream = alert->key.stream;
     char present[ALERT_TEXT_SIZE];
@@ -97,7 +94,8 @@ static bool on_incident(void *context, const char *kind,
         hook_tell(NULL, kind, stream, "%s", text);
         return true;
     }
-    if (event_limit_take(&quota->events, RECORDER_EVENTS_MAX, now_s)) {
+    if (incident_is_alarm(alert) ||
+        event_limit_take(&quota->events, RECORDER_EVENTS_MAX, now_s)) {
         hook_send(hook,
                   &(struct hook_event){kind, text, alert->key, .alert = alert,
                                        .reach = hook_reach_of(alert)});
@@ -131,8 +129,7 @@ static bool has_cover(const struct hook *hook, const struct alert *alert) {
 static void withhold_if_covered(void *context, struct alert *alert) {
     struct hook *hook = context;
 
-    if (alert->incident.state == INCIDENT_PENDING &&
-        !incident_is_switch(alert)) {
+    if (alert->incident.state == INCIDENT_PENDING) {
         incident_set_withheld(&hook->alerts, alert, has_cover(hook, alert));
     }
 }
@@ -154,16 +151,14 @@ void event_limit_report_incidents(struct hook *hook, bool is_last) {
     }
     alert_list_visit_active(&hook->alerts.list, withhold_if_covered, hook);
     incidents_tick(&hook->alerts, on_incident, hook);
-    for (unsigned i = 0; i <= SWITCH_QUOTA; i++) {
+    for (unsigned i = 0; i < 2; i++) {
         struct incident_quota *quota = &hook->incidents[i];
 
         if (quota->omitted != 0 &&
             (is_last || event_limit_take(&quota->summaries, 1, now_s))) {
             char text[HOOK_TEXT_SIZE];
-            const struct hook_event event = {
-                i == 1 ? "resolved" : "incident", text,
-                .key.stream = quota->stream,
-                .reach = i == SWITCH_QUOTA ? EVENT_REDUNDANT : EVENT_FOR_ALL};
+            const struct hook_event event = {i == 1 ? "resolved" : "incident",
+                                             text, .key.stream = quota->stream};
 
             (void)snprintf(text, sizeof text,
                            "further %s" INCIDENT_SUMMARY_TEXT

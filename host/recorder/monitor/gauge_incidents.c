@@ -13,6 +13,9 @@
 #define HOLD_SAMPLES          4
 #define DETECTOR_COUNTER_MODE 3 /* spec/anomaly.md 3 */
 #define PEAK_FACTOR           3
+#define DAY_MS                864e5
+#define ACCEPTANCE_MS         (7 * DAY_MS) /* as for an incident */
+#define SEASON_MS             (30 * DAY_MS)
 #define NOISE_MARGIN          4 /* mean steps around the hourly means */
 
 /*
@@ -61,7 +64,6 @@ static void find_usual_range(const struct qres_anomaly *detector, double offset,
     }
     reading->known_low = ldexp(low, detector->exponent) + offset;
     reading->known_high = ldexp(high, detector->exponent) + offset;
-    reading->expected = ldexp(expected, detector->exponent) + offset;
 }
 
 /* Dust and power have peaks that exceed all earlier ones in ordinary use. */
@@ -80,6 +82,96 @@ static void allow_peaks(const struct qres_anomaly *detector,
     }
 }
 
+/* ---- faults that return ------------------------------------------------- */
+
+static bool is_far_from(const struct usual_range *range, double value) {
+    return fmax(value - range->high, range->low - value) >
+           (range->high - range->low) / 2;
+}
+
+/* The range of a new incident, with the values that were known before it. */
+static void remember_range(struct stored_detector *own,
+                           const struct incident_reading *reading) {
+    const struct qres_anomaly_baseline *baseline = &own->state.baseline;
+    struct usual_range range = {.low = reading->low, .high = reading->high};
+
+    for (size_t i = 0; i < baseline->known_count; i++) {
+        double low = ldexp((double)baseline->known[i].low, own->state.exponent);
+        double high =
+            ldexp((double)baseline->known[i].high, own->state.exponent);
+
+        /* A jump has just added a range of its own. */
+        if (low < high ||
+            fabs(low - reading->value) > ldexp(2, own->state.exponent)) {
+            range.low = fmin(range.low, low);
+            range.high = fmax(range.high, high);
+        }
+    }
+    own->usual =
+        isfinite(range.high - range.low) ? range : (struct usual_range){0};
+}
+
+/* A level that returns on each day of a week after that is accepted. */
+static void follow_range(struct stored_detector *own,
+                         const struct incident_reading *reading,
+                         unsigned flags) {
+    struct usual_range *range = &own->usual;
+    const int64_t time_ms = own->history.time_ms;
+
+    if ((flags & READING_FIRST) != 0 && range->left_ms == 0) {
+        remember_range(own, reading);
+    }
+    if (range->low < range->high && is_far_from(range, reading->value)) {
+        if ((double)time_ms - (double)range->left_ms > 1e3 * DAILY_GAP_S) {
+            range->acknowledged_ms = 0;
+        }
+        range->left_ms = time_ms;
+    }
+    if ((flags & READING_ACKNOWLEDGED) != 0 && range->acknowledged_ms == 0) {
+        range->acknowledged_ms = time_ms;
+    }
+}
+
+/* The season has changed, or someone has accepted the other values. */
+static bool is_outdated(const struct stored_detector *own) {
+    const struct usual_range *range = &own->usual;
+    double pause_ms = (double)own->history.time_ms - (double)range->left_ms;
+    double mean = detector_measure_mean(own);
+
+    if (pause_ms > SEASON_MS) {
+        return mean < range->low || mean > range->high;
+    }
+    return range->acknowledged_ms != 0 && pause_ms <= 1e3 * DAILY_GAP_S &&
+           (double)own->history.time_ms - (double)range->acknowledged_ms >=
+               ACCEPTANCE_MS;
+}
+
+bool gauge_repeats_fault(struct stored_detector *detector, double previous,
+                         struct qres_anomaly_event *event) {
+    struct usual_range *range = &detector->usual;
+    double value = detector->history.last;
+    struct qres_anomaly_sample edge;
+
+    if (!is_far_from(range, value)) {
+        return false;
+    }
+    if (is_outdated(detector)) {
+        *range = (struct usual_range){0};
+        return false;
+    }
+    if (is_far_from(range, previous)) {
+        return false;
+    }
+    edge = anomaly_sample(value > range->high ? range->high : range->low, 0);
+    *event = (struct qres_anomaly_event){.nearest = edge.value,
+                                         .exponent = edge.exponent,
+                                         .score = QRES_ANOMALY_ONE,
+                                         .kind = ANOMALY_RELAPSE};
+    return true;
+}
+
+/* ---- readings ----------------------------------------------------------- */
+
 static struct incident_reading read_gauge(const struct row_check *check,
                                           const struct gauge *gauge) {
     const struct behaviour behaviour = gauge_behaviour(check, gauge);
@@ -97,13 +189,15 @@ static struct incident_reading read_gauge(const struct row_check *check,
         reading.value = own->history.last;
         reading.time_s = own->history.time_ms / 1000;
     }
-    reading.expected = reading.value;
-    if (own == NULL || behaviour.kind == VALUE_COUNTER ||
+    if (own == NULL || behaviour.kind == VALUE_COUNTER || !gauge->is_numeric ||
         own->state.mode >= DETECTOR_COUNTER_MODE) {
         return reading;
     }
-    if (copy != NULL && copy->mismatch == 0 &&
-        own->state.baseline.daily_hours == 0) {
+    if (own->usual.left_ms != 0 && !is_outdated(own)) {
+        reading.low = reading.known_low = own->usual.low;
+        reading.high = reading.known_high = own->usual.high;
+    } else if (copy != NULL && copy->mismatch == 0 &&
+               own->state.baseline.daily_hours == 0) {
         find_usual_range(&copy->state, copy->offset, &reading);
     } else {
         find_usual_range(&own->state, 0, &reading);
@@ -123,6 +217,7 @@ void gauge_inform_incidents(const struct row_check *check,
     const struct alert_key key = {ALERT_ANOMALY, check->monitor->store.stream,
                                   series, 0};
     struct incident_reading reading;
+    unsigned flags;
 
     unquote_alert_name(name_gauge(check, gauge, label), series);
     if (group->incident_version != store->incident_version) {
@@ -143,5 +238,9 @@ void gauge_inform_incidents(const struct row_check *check,
     }
     reading = read_gauge(check, gauge);
     reading.key = key;
-    gauge->has_incident = incident_observe(store, &reading);
+    flags = incident_observe(store, &reading);
+    gauge->has_incident = flags != 0;
+    if (flags != 0 && gauge->anomaly != NULL) {
+        follow_range(gauge->anomaly, &reading, flags);
+    }
 }

@@ -151,14 +151,13 @@ static double compare_with_peak(const struct stored_detector *detector,
     return 1;
 }
 
-/* The mean of the last days, in the unit of the readings. */
-static double measure_mean(const struct stored_detector *detector) {
+double detector_measure_mean(const struct stored_detector *detector) {
     return ldexp(find_daily_mean(&detector->state.baseline),
                  detector->state.exponent);
 }
 
 static double measure_excursion(const struct stored_detector *detector) {
-    return detector->history.last - measure_mean(detector);
+    return detector->history.last - detector_measure_mean(detector);
 }
 
 static bool is_established(const struct row_check *check,
@@ -193,8 +192,9 @@ static bool is_steady_level(const struct gauge *gauge) {
     return gauge->is_temperature || baseline->known[0].high < 0 ||
            (detector->history.changes >= 2 && !gauge->is_load &&
             detector->history.zeros <= 1 &&
-            2 * detector->history.largest < measure_mean(detector) &&
-            4 * fabs(measure_excursion(detector)) > measure_mean(detector));
+            2 * detector->history.largest < detector_measure_mean(detector) &&
+            4 * fabs(measure_excursion(detector)) >
+                detector_measure_mean(detector));
 }
 
 enum anomaly_triage
@@ -374,15 +374,16 @@ static void add_evidence(struct peer_evidence *evidence,
         evidence->has_switch = evidence->have_such_steps = true;
     }
     /* An oven shows nothing about a freezer. */
-    if (has_seen(peer, measure_mean(own), 0.5)) {
+    if (has_seen(peer, detector_measure_mean(own), 0.5)) {
         evidence->burst_count +=
             gauge_has_bursts(gauge, peer) &&
             has_seen(peer, own->history.last / PEAK_FACTOR, 0.5);
         evidence->have_such_steps |=
             1.5 * fmax(peer->history.largest, peer->history.step) >=
             own->history.step;
-        evidence->value_count += has_seen(own, measure_mean(peer), 0) &&
-                                 has_seen(peer, own->history.last, 0);
+        evidence->value_count +=
+            has_seen(own, detector_measure_mean(peer), 0) &&
+            has_seen(peer, own->history.last, 0);
     }
 }
 
@@ -443,7 +444,7 @@ bool gauge_follows_peers(const struct row_check *check, struct gauge *gauge,
     gauge->has_run_away = runs_away || is_reported;
     /* Each freezer that thaws has contents of its own. */
     if (!runs_away || gauge_behaviour(check, gauge).is_unfiltered ||
-        (own > 0 && measure_mean(gauge->anomaly) < COLD_STORE_MAX &&
+        (own > 0 && detector_measure_mean(gauge->anomaly) < COLD_STORE_MAX &&
          !is_bursty(gauge))) {
         return false;
     }

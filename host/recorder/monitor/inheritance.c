@@ -351,7 +351,7 @@ static bool report_if_strong(const struct row_check *check, struct gauge *gauge,
     shift_finding(event, copy->offset);
     anomaly_reason(event, value, found.reason);
     if (check->hook != NULL) {
-        monitor_report_anomaly(check, gauge, value, event);
+        monitor_report_anomaly(check, gauge, found.reason, event->score);
     }
     gauge->anomaly->finding_ms = found.evidence.time_ms;
     (void)ARRAY_PUSH(&check->monitor->row_anomalies, found);

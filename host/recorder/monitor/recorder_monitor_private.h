@@ -154,8 +154,8 @@ bool inheritance_unpack(struct inheritance *copy, const uint8_t *bytes);
 
 /* Lists, counts and sends a finding. Requires `check->hook`. */
 void monitor_report_anomaly(const struct row_check *check,
-                            const struct gauge *gauge, double value,
-                            const struct qres_anomaly_event *event);
+                            const struct gauge *gauge, const char *reason,
+                            uint32_t score);
 
 /* ==== Device silence (device_silence.c) =================================== */
 
@@ -210,6 +210,8 @@ gauge_triage_anomaly(const struct row_check *check, struct gauge *gauge,
                      const struct qres_anomaly_event *event);
 /* Whether a series of 0 and 1 has just taken a value that it rarely has. */
 bool gauge_has_tripped(const struct row_check *check, struct gauge *gauge);
+/* The mean of the last days, in the unit of the readings. */
+double detector_measure_mean(const struct stored_detector *detector);
 /* Whether it is exempt from automatic alerts. */
 bool gauge_is_ignored(const struct row_check *check, struct gauge *gauge);
 /* After that call: whether its quantity has bursts in this detector. */
@@ -236,6 +238,22 @@ void gauge_resume_still(const struct row_check *check, struct gauge *gauge,
 /* After a row: passes the gauge's reading to its incidents, if it has any. */
 __attribute__((cold)) void gauge_inform_incidents(const struct row_check *check,
                                                   struct gauge *gauge);
+
+/* Whether its latest step repeats a reported fault. If so, describes that. */
+__attribute__((cold)) bool
+gauge_repeats_fault(struct stored_detector *detector, double previous,
+                    struct qres_anomaly_event *event);
+
+/* ==== Gauge states (gauge_states.c) ======================================= */
+
+/* 0 or 1 for false and true, or off and on; otherwise -1. */
+int state_of_word(struct qres_cell word);
+/* Precedes gauge_step(). Starts and ends the alarm of a sensor that has one. */
+void gauge_check_alarm(const struct row_check *check, struct gauge *gauge,
+                       int64_t sample);
+/* Follows a step of a constant. True if it has reported the first change. */
+bool gauge_check_first_change(const struct row_check *check,
+                              struct gauge *gauge, double previous);
 
 /* ==== Learner store (learner_store.c) ===================================== */
 
@@ -611,6 +629,10 @@ void verdicts_close(struct verdicts *verdicts);
 __attribute__((cold)) void
 monitor_weigh_anomaly(const struct row_check *check, struct gauge *gauge,
                       double value, const struct qres_anomaly_event *event);
+/* The same for the event of gauge_repeats_fault(), which is never ordinary. */
+__attribute__((cold)) void
+monitor_keep_relapse(const struct row_check *check, struct gauge *gauge,
+                     const struct qres_anomaly_event *event);
 /* Counts the last finding of a restored detector towards the recorder's. */
 void monitor_resume_finding(struct detector_saver *site,
                             const struct stored_detector *detector);

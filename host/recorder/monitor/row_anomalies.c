@@ -10,26 +10,11 @@
 #include "recorder_alerts.h"
 #include "stream_monitor.h"
 
-#define SWITCH_WINDOW_S 3600 /* further changes join its incident */
-#define SHARED_DISCOUNT 3    /* of a step that peers have also taken */
+#define SHARED_DISCOUNT 3 /* of a step that peers have also taken */
 #define CLEAR_SCORE     (3 * QRES_ANOMALY_ONE) /* noise hardly reaches it */
 #define RESTLESS_MS     (14 * 864e5)
 #define EPISODE_SAMPLES 64
 #define CONSTANT_DAYS   2 /* a night or a day of rest is ordinary */
-
-/* It bypasses the grouping, which decides what people receive. */
-static void report_switch(const struct row_check *check,
-                          const struct row_anomaly *found) {
-    const struct incident_finding finding = {
-        .key = {ALERT_ANOMALY, check->monitor->store.stream, found->series, 0},
-        .onset_s = check->time_s,
-        .until_s = check->time_s + SWITCH_WINDOW_S,
-        .text = found->reason,
-        .is_late = check->is_late,
-        .is_switch = true};
-
-    incident_add(&check->hook->alerts, &finding);
-}
 
 /* Whether it is a first change that would open an event in a lone series. */
 static bool ends_constant(const struct row_anomaly *found, double discount) {
@@ -64,14 +49,14 @@ void monitor_weigh_anomaly(const struct row_check *check, struct gauge *gauge,
                        gauge_has_tripped(check, gauge);
     char label[SERIES_LABEL_SIZE];
 
-    if (triage == TRIAGE_ORDINARY && !has_tripped) {
+    if ((triage == TRIAGE_ORDINARY && !has_tripped) ||
+        (gauge->alarm != ALARM_NONE && !gauge->is_numeric)) {
         return;
     }
     unquote_alert_name(name_gauge(check, gauge, label), found.series);
     anomaly_reason(event, value, found.reason);
     if (has_tripped) {
-        monitor_report_anomaly(check, gauge, value, event);
-        report_switch(check, &found);
+        monitor_report_anomaly(check, gauge, found.reason, event->score);
     }
     if (triage == TRIAGE_ORDINARY) {
         return;
@@ -81,15 +66,33 @@ void monitor_weigh_anomaly(const struct row_check *check, struct gauge *gauge,
                                    check->monitor->sensitivity, discount);
     found.is_minor |=
         !found.is_stuck && gauge_follows_peers(check, gauge, &found.evidence);
-    found.ends_constant = !has_tripped && ends_constant(&found, discount);
-    found.is_withheld = !has_tripped && !found.ends_constant &&
+    found.is_withheld = !has_tripped && !ends_constant(&found, discount) &&
                         !anomaly_is_listed(&found, event, &peers);
     if (check->hook != NULL && !has_tripped && !found.is_withheld) {
-        monitor_report_anomaly(check, gauge, value, event);
+        monitor_report_anomaly(check, gauge, found.reason, event->score);
     }
     found.is_minor |= is_excused(&found, &peers);
     if (found.evidence.strength > 0) {
         gauge->anomaly->finding_ms = found.evidence.time_ms;
+        (void)ARRAY_PUSH(&check->monitor->row_anomalies, found);
+    }
+}
+
+void monitor_keep_relapse(const struct row_check *check, struct gauge *gauge,
+                          const struct qres_anomaly_event *event) {
+    struct stored_detector *own = gauge->anomaly;
+    struct row_anomaly found = {.gauge = gauge, .event = *event};
+    char label[SERIES_LABEL_SIZE];
+
+    unquote_alert_name(name_gauge(check, gauge, label), found.series);
+    found.evidence = anomaly_weigh(&own->history, &own->state, found.series,
+                                   event, check->monitor->sensitivity, 1);
+    if (found.evidence.strength > 0 && check->hook != NULL &&
+        !gauge_is_ignored(check, gauge)) {
+        found.evidence.strength = fmax(found.evidence.strength, 1);
+        found.evidence.cause_ms = own->finding_ms = found.evidence.time_ms;
+        anomaly_reason(event, own->history.last, found.reason);
+        monitor_report_anomaly(check, gauge, found.reason, event->score);
         (void)ARRAY_PUSH(&check->monitor->row_anomalies, found);
     }
 }
@@ -206,14 +209,10 @@ void monitor_group_anomalies(const struct row_check *check) {
         if (check->hook != NULL) {
             if (verdict == ANOMALY_OPENS && found->is_withheld &&
                 found->event.kind < ANOMALY_RUNAWAY) {
-                monitor_report_anomaly(check, found->gauge,
-                                       found->gauge->anomaly->history.last,
-                                       &found->event);
+                monitor_report_anomaly(check, found->gauge, found->reason,
+                                       found->event.score);
             }
             incident_add(&check->hook->alerts, &finding);
-            if (finding.is_weak && found->ends_constant) {
-                report_switch(check, found);
-            }
         }
     }
     ARRAY_FREE(&monitor->row_anomalies);

@@ -16,29 +16,39 @@
 
 #define UNPACED_REST_S (12 * 3600)
 
-/* Whether the letters end with those of `term`, from the start of a word. */
-static bool ends_with_term(const char *name, size_t size, const char *term) {
+/* Removes `term` from the end of the letters, if it starts a word there. */
+static bool remove_term(const char *name, size_t *size, const char *term) {
     size_t left = strlen(term);
+    size_t at = *size;
 
-    while (left != 0 && size != 0) {
-        int letter = tolower((unsigned char)name[--size]);
+    while (left != 0 && at != 0) {
+        int letter = tolower((unsigned char)name[--at]);
 
         if (isalpha(letter) && letter != term[--left]) {
             return false;
         }
     }
-    return left == 0 && (size == 0 || !isalpha((unsigned char)name[size - 1]) ||
-                         isupper((unsigned char)name[size]));
+    if (left != 0 || (at != 0 && isalpha((unsigned char)name[at - 1]) &&
+                      !isupper((unsigned char)name[at]))) {
+        return false;
+    }
+    *size = at;
+    return true;
 }
 
-static bool ends_with_any(const char *name, size_t size,
-                          const char *const *terms) {
+static bool remove_any(const char *name, size_t *size,
+                       const char *const *terms) {
     for (; *terms != NULL; terms++) {
-        if (ends_with_term(name, size, *terms)) {
+        if (remove_term(name, size, *terms)) {
             return true;
         }
     }
     return false;
+}
+
+static bool ends_with_any(const char *name, size_t size,
+                          const char *const *terms) {
+    return remove_any(name, &size, terms);
 }
 
 bool series_is_named(const char *stream, const char *label,
@@ -68,6 +78,60 @@ bool series_is_radio(const char *stream, const char *label) {
         "dbm",  "wifisignal", "signalstrength", NULL};
 
     return series_is_named(stream, label, terms);
+}
+
+/* Leaves in `size` what precedes the words that name no quantity. */
+static enum alarm_type find_named_alarm(const char *name, size_t *size) {
+    static const char *const fillers[] = {"alarm",    "alert",  "detected",
+                                          "detector", "sensor", "state",
+                                          "status",   "value",  NULL};
+    static const char *const gases[] = {"gas", "gasleak", "carbonmonoxide",
+                                        NULL};
+    static const char *const smokes[] = {"smoke", NULL};
+    static const char *const leaks[] = {"leak", "leakage", "waterleak", "flood",
+                                        NULL};
+
+    while (remove_any(name, size, fillers)) {
+    }
+    if (ends_with_any(name, *size, gases)) {
+        return ALARM_GAS;
+    }
+    if (ends_with_any(name, *size, smokes)) {
+        return ALARM_SMOKE;
+    }
+    return ends_with_any(name, *size, leaks) ? ALARM_LEAK : ALARM_NONE;
+}
+
+enum alarm_type series_find_alarm(const struct display_names *names,
+                                  const char *stream, const char *label) {
+    size_t end = strcspn(label, "{");
+    size_t size = end;
+    enum alarm_type type = find_named_alarm(label, &size);
+    struct display_name name;
+
+    display_name_find(names, stream, label, &name);
+    /* The class `gas` is also that of a meter, and a switch can be a valve. */
+    if (name.unit[0] != '\0' ||
+        (name.is_entity && strstr(label, "domain=binary_sensor") == NULL)) {
+        return ALARM_NONE;
+    }
+    if (strcmp(name.device_class, "moisture") == 0) {
+        return ALARM_LEAK;
+    }
+    if (name.device_class[0] != '\0') {
+        size = strlen(name.device_class);
+        return find_named_alarm(name.device_class, &size);
+    }
+    if (size != 0) {
+        return type;
+    }
+    /* The field has a name such as `alarm`, so a tag or the stream decides. */
+    for (label += end; *label != '\0' && type == ALARM_NONE; label += end) {
+        size = end = 1 + strcspn(label + 1, ",");
+        type = find_named_alarm(label, &size);
+    }
+    size = strcspn(stream, "@");
+    return type != ALARM_NONE ? type : find_named_alarm(stream, &size);
 }
 
 /* Outages and weekends without samples do not show that a value can rest. */

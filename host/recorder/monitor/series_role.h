@@ -13,6 +13,7 @@
 
 struct alert_store;
 struct behaviour_set;
+struct display_names;
 struct hook;
 
 enum alerting_role {
@@ -22,6 +23,11 @@ enum alerting_role {
     ROLE_IGNORED  /* exempt, or the strength of a radio link */
 };
 
+enum alarm_type { ALARM_NONE, ALARM_LEAK, ALARM_SMOKE, ALARM_GAS };
+
+/* What a state of 0 and 1 is an alarm for, by its device class or its name. */
+enum alarm_type series_find_alarm(const struct display_names *names,
+                                  const char *stream, const char *label);
 /*
  * Whether the name of its quantity ends with one of the terms, which are in
  * lower case and end with NULL. `label` is as in the key of an alert.

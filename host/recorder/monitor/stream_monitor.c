@@ -122,21 +122,21 @@ bool series_is_next(int64_t *last_ns, const struct series_row *row,
 }
 
 void monitor_report_anomaly(const struct row_check *check,
-                            const struct gauge *gauge, double value,
-                            const struct qres_anomaly_event *event) {
+                            const struct gauge *gauge, const char *reason,
+                            uint32_t score) {
     struct stream_monitor *monitor = check->monitor;
     char label[SERIES_LABEL_SIZE];
     struct qres_cell name = name_gauge(check, gauge, label);
-    char reason[ANOMALY_REASON_SIZE];
     bool is_withheld =
         check->is_late || gauge_is_silenced(check, gauge, ALERT_ANOMALY);
     char series[ALERT_TEXT_SIZE];
 
-    gauge->anomaly->event_count++;
+    if (gauge->anomaly != NULL) {
+        gauge->anomaly->event_count++;
+    }
     monitor->anomaly_count++;
     monitor->unsilenced_count +=
         !gauge_is_silenced(check, gauge, ALERT_ANOMALY);
-    anomaly_reason(event, value, reason);
     unquote_alert_name(name, series);
     alert_store_raise(
         &check->hook->alerts,
@@ -148,7 +148,7 @@ void monitor_report_anomaly(const struct row_check *check,
                   name_kind(check),
                   (int)utf8_prefix_size(name.text, name.size, EVENT_NAME_MAX),
                   (const char *)name.text, UTC_TEXT(check->time_s, SECOND),
-                  reason, (double)event->score / QRES_ANOMALY_ONE);
+                  reason, (double)score / QRES_ANOMALY_ONE);
     }
 }
 
@@ -190,6 +190,7 @@ static void check_anomaly(const struct row_check *check, struct gauge *gauge,
             value, row != NULL ? row->time_ns / 1000000 : check->time_s * 1000);
         struct stored_detector *own = gauge->anomaly;
         struct qres_anomaly_event event;
+        double previous = own->history.last;
         bool is_found;
 
         monitor->store.has_changed = true;
@@ -209,7 +210,15 @@ static void check_anomaly(const struct row_check *check, struct gauge *gauge,
         if (own->has_peers && inheritance_step(check, gauge, field)) {
             return;
         }
-        if (is_found) {
+        if (own->history.changes == 0 &&
+            (own->history.step > 0 || own->history.samples == 1) &&
+            gauge_check_first_change(check, gauge, previous)) {
+            return;
+        }
+        if (own->usual.left_ms != 0 &&
+            gauge_repeats_fault(own, previous, &event)) {
+            monitor_keep_relapse(check, gauge, &event);
+        } else if (is_found) {
             monitor_weigh_anomaly(check, gauge, value, &event);
         }
     }
@@ -224,6 +233,9 @@ static inline bool check_sample(const struct row_check *check,
 
     check->group->storm_count -= was_storm && !gauge->may_swing;
     gauge_set_decimals(gauge, decimals);
+    if (!gauge->is_numeric) {
+        gauge_check_alarm(check, gauge, sample);
+    }
     if (gauge->still.run == 0) {
         gauge_resume_still(check, gauge, sample);
     }
@@ -605,17 +617,24 @@ static void check_cell(const struct row_check *check,
                        struct column_gauge *column, struct qres_cell cell) {
     struct gauge *gauge = &column->gauge;
     double real = parse_real(cell);
+    int state = isnan(real) ? state_of_word(cell) : -1;
     uint32_t decimals = 0;
     int64_t sample;
 
     row_behaviour_put_cell(check, column, cell, real);
+    if (state >= 0) {
+        real = state;
+        cell = qres_cell_of(state != 0 ? "1" : "0");
+    }
     if (check->learners != NULL && !gauge->is_matched &&
         reading_from_cell(cell, &decimals, &sample)) {
         match_learner(check, gauge, column->name);
     }
     decimals = gauge->decimals;
     if (reading_from_cell(cell, &decimals, &sample)) {
-        summarise_sample(check, column, sample, decimals);
+        if (state < 0) {
+            summarise_sample(check, column, sample, decimals);
+        }
         if (check_sample(check, gauge, sample, decimals)) {
             report_still(check, gauge, cell);
         }
@@ -759,6 +778,35 @@ static void check_value(const struct row_check *check, uint32_t number,
     }
 }
 
+/* Returns the field, or `number` if it is a Boolean or such a word. */
+static inline const struct series_field *
+convert_state(const struct row_check *check, const struct series_field *field,
+              struct series_field *number) {
+    int state;
+
+    if (value_is_number(&field->value)) {
+        return field;
+    }
+    state = field->value.type == SERIES_BOOLEAN ? (int)field->value.integer
+            : field->value.type == SERIES_STRING
+                ? state_of_word(field->value.text)
+                : -1;
+    if (state < 0) {
+        return field;
+    }
+    /* Home Assistant writes a state as a word, and again as a number. */
+    for (size_t i = 0;
+         qres_cell_is(field->name, "state") && i < check->row->field_count;
+         i++) {
+        if (qres_cell_is(check->row->fields[i].name, "value")) {
+            return field;
+        }
+    }
+    *number = *field;
+    number->value = value_of_integer(state);
+    return number;
+}
+
 /* Rows that raise no other events still end a silence. */
 static void note_input(const struct row_check *check) {
     struct stream_monitor *monitor = check->monitor;
@@ -797,9 +845,12 @@ void monitor_put_series(struct row_check *check, const uint32_t *numbers) {
     check_delay(check);
     for (size_t i = 0; i < row->field_count; i++) {
         bool is_exact = i >= 64 || (check->approximate_fields >> i & 1) == 0;
+        struct series_field number;
 
         if (is_exact || check->learners != NULL) {
-            check_value(check, numbers[i], &row->fields[i], is_exact);
+            check_value(check, numbers[i],
+                        convert_state(check, &row->fields[i], &number),
+                        is_exact);
         }
     }
     if (monitor->row_anomalies.count != 0) {

@@ -71,11 +71,20 @@ static inline bool arrival_is_late(struct arrival_pace *pace, int64_t time_s,
 
 #define DETECTOR_ID_SIZE 16
 
+/* The values that were usual before a reported fault. Zeroed is none. */
+struct usual_range {
+    double low;
+    double high;
+    int64_t left_ms; /* the last reading far from it, in an incident; or 0 */
+    int64_t acknowledged_ms; /* and it has been left daily since; or 0 */
+};
+
 struct stored_detector {
     uint8_t id[DETECTOR_ID_SIZE]; /* a hash of the column or series name */
     int64_t last_ns;              /* see series_is_next() */
     struct qres_anomaly state;
     struct anomaly_history history;
+    struct usual_range usual;
     struct qres_waveform *waveform; /* follows the struct; or NULL */
     struct inheritance *inherited;  /* or NULL */
     int64_t finding_ms;             /* timestamp of its last anomaly; 0: none */
@@ -113,7 +122,6 @@ struct detector_store {
     const char *stream;
     bool has_changed; /* set by the caller */
     bool is_loaded;
-    size_t inheritance_count;
     ARRAY(struct stored_detector *) detectors;
     struct name_table ids; /* numbered like the detectors */
     size_t claim_count;    /* since they last caused a sweep */
@@ -301,10 +309,11 @@ struct gauge {
     int64_t last_ns;                 /* see series_is_next() */
     int64_t moved_s;                 /* timestamp of its last change of value */
     uint32_t number;                 /* of its column or series */
-    uint8_t seen;                    /* up to GAUGE_FIRST */
-    uint8_t decimals;                /* of a sample's unit */
-    bool was_still;                  /* as last reported; the caller sets it */
-    bool was_still_late;             /* a late row reported that */
+    uint32_t class_version; /* 1 + `class_changes` when `alarm` was set */
+    uint8_t seen;           /* up to GAUGE_FIRST */
+    uint8_t decimals;       /* of a sample's unit */
+    bool was_still;         /* as last reported; the caller sets it */
+    bool was_still_late;    /* a late row reported that */
     bool has_learner;
     bool is_matched; /* the caller has looked for a learner */
     bool has_sample;
@@ -317,7 +326,9 @@ struct gauge {
     bool is_radio : 1;
     bool is_server : 1;
     bool is_temperature : 1;
-    bool is_load : 1; /* power, current or light */
+    bool is_load : 1;    /* power, current or light */
+    bool is_numeric : 1; /* it has had a value other than 0 and 1 */
+    uint8_t alarm;       /* enum alarm_type */
 };
 
 static inline bool gauge_has_model(const struct gauge *gauge) {
@@ -389,8 +400,7 @@ struct row_anomaly {
     unsigned peer_count; /* active ones */
     bool is_withheld;    /* from programs, unless it opens an event */
     bool is_stuck;
-    bool is_minor;      /* it can only join an incident */
-    bool ends_constant; /* programs receive it even if it is weak */
+    bool is_minor; /* it can only join an incident */
     char series[ALERT_TEXT_SIZE];
     char reason[ANOMALY_REASON_SIZE];
 };

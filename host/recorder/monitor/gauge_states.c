@@ -1,0 +1,193 @@
+/*
+ * gauge_states.c: alerts on alarms, and on the first change of other states.
+ *
+ * Module: recorder/monitor. Spec: spec/alerts.md 9.3. Neither requires a
+ * finding of the detectors, which judge only after 150 samples.
+ */
+#include "recorder_monitor_private.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <strings.h>
+
+#include "number_format.h"
+#include "recorder_alerts.h"
+#include "settings.h"
+#include "text_csv.h"
+
+#define CONSTANT_S      86400
+#define BURST_S         600        /* in which a sensor repeats one alarm */
+#define SAMPLING_S      (6 * 3600) /* the longest step of a timer */
+#define CHANGE_WINDOW_S 3600       /* further findings join its incident */
+
+int state_of_word(struct qres_cell word) {
+    static const char words[][6] = {"off", "on", "false", "true"};
+
+    if (qres_row_is_quoted(word)) {
+        word = (struct qres_cell){word.text + 1, word.size - 2};
+    }
+    for (int i = 0; word.size < sizeof *words && i < 4; i++) {
+        if (word.size == strlen(words[i]) &&
+            strncasecmp((const char *)word.text, words[i], word.size) == 0) {
+            return i % 2;
+        }
+    }
+    return -1;
+}
+
+/* A rule that fires for the series has told those whom its author chose. */
+static bool has_firing_rule(struct hook *hook, struct alert_key key) {
+    const struct settings *settings = hook->names.settings;
+
+    key.kind = ALERT_RULE;
+    for (const struct rule_setting *rule = settings != NULL ? settings->rules
+                                                            : NULL;
+         rule != NULL; rule = rule->next) {
+        key.node = alert_hash(0, rule->name);
+        if (alert_list_find(&hook->alerts.list, &key) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void report_state(const struct row_check *check,
+                         const struct gauge *gauge,
+                         struct incident_finding finding) {
+    finding.onset_s = check->time_s;
+    finding.until_s = check->time_s + (finding.is_alarm ? 0 : CHANGE_WINDOW_S);
+    finding.is_late = check->is_late;
+    if (!has_firing_rule(check->hook, finding.key)) {
+        monitor_report_anomaly(check, gauge, finding.text, QRES_ANOMALY_ONE);
+        incident_add(&check->hook->alerts, &finding);
+    }
+}
+
+/* ---- alarms ------------------------------------------------------------- */
+
+/* Some detectors send only their alarm, so a pause is all that ends one. */
+static bool is_another_alarm(const struct series_habits *habits) {
+    return habits != NULL && (habits->traits & TRAIT_CHANGED) == 0 &&
+           habits->step_s > BURST_S &&
+           (habits->step_s > SAMPLING_S || habits->steps < 2 ||
+            habits->step_s != habits->interval_s);
+}
+
+void gauge_check_alarm(const struct row_check *check, struct gauge *gauge,
+                       int64_t sample) {
+    static const char *const texts[] = {[ALARM_LEAK] = "leak detected",
+                                        [ALARM_SMOKE] = "smoke detected",
+                                        [ALARM_GAS] = "gas detected"};
+    const struct series_habits *habits = gauge_habits(check, gauge);
+    const bool is_change = !gauge->has_sample || sample != gauge->still.last;
+    struct hook *hook = check->hook;
+    char label[SERIES_LABEL_SIZE];
+    char series[ALERT_TEXT_SIZE];
+    const struct alert_key key = {ALERT_ANOMALY, check->monitor->store.stream,
+                                  series, 0};
+    bool is_named;
+    bool is_on;
+
+    gauge->is_numeric =
+        habits != NULL
+            ? (habits->traits & TRAIT_NUMERIC) != 0
+            : sample != 0 &&
+                  islessgreater(reading_to_real(sample, gauge->decimals), 1);
+    is_on = sample != 0 && !gauge->is_numeric;
+    if (hook == NULL || (!is_on && !is_change) ||
+        (!is_on && hook->alerts.list.incident_count == 0)) {
+        return;
+    }
+    /* Home Assistant can send the class after the first state. */
+    is_named = gauge->class_version == hook->names.class_changes + 1;
+    if (is_named && gauge->alarm == ALARM_NONE) {
+        return;
+    }
+    unquote_alert_name(name_gauge(check, gauge, label), series);
+    if (!is_on) {
+        incident_clear_alarm(&hook->alerts, key, check->time_s, false);
+        return;
+    }
+    if (!is_named) {
+        gauge->class_version = hook->names.class_changes + 1;
+        gauge->alarm =
+            (uint8_t)series_find_alarm(&hook->names, key.stream, series);
+    }
+    if (gauge->alarm == ALARM_NONE || gauge_is_ignored(check, gauge)) {
+        return;
+    }
+    if (is_another_alarm(habits) && !check->is_late) {
+        incident_clear_alarm(&hook->alerts, key, check->time_s, true);
+    }
+    /* A current row is news even if an import has shown the alarm before. */
+    if (check->is_late ? is_change || is_another_alarm(habits)
+                       : !incident_has_alarm(&hook->alerts, key)) {
+        report_state(check, gauge,
+                     (struct incident_finding){key, .text = texts[gauge->alarm],
+                                               .is_alarm = true});
+    }
+}
+
+/* ---- other states ------------------------------------------------------- */
+
+/* The habits can be older than the detector, as can the detector after 0.5. */
+static bool ends_constant_day(const struct row_check *check,
+                              const struct gauge *gauge) {
+    const struct stored_detector *own = gauge->anomaly;
+    const struct series_habits *habits = gauge_habits(check, gauge);
+    int moves;
+
+    if (habits == NULL) {
+        return false;
+    }
+    moves = habits->rises + habits->falls + habits->resets;
+    if (own->history.samples == 1) {
+        return moves == 1 && !gauge->is_numeric &&
+               (habits->traits & TRAIT_NUMERIC) == 0 &&
+               habits->moved_s == habits->seen_s &&
+               habits->span_s >= CONSTANT_S;
+    }
+    return moves <= 1 &&
+           (habits->span_s >= CONSTANT_S ||
+            (double)own->state.interval / 16e3 * (own->history.samples - 1) >=
+                CONSTANT_S);
+}
+
+bool gauge_check_first_change(const struct row_check *check,
+                              struct gauge *gauge, double previous) {
+    const double value = gauge->anomaly->history.last;
+    char label[SERIES_LABEL_SIZE];
+    char series[ALERT_TEXT_SIZE];
+    char text[ALERT_TEXT_SIZE];
+    struct display_name name;
+    const struct alert_key key = {ALERT_ANOMALY, check->monitor->store.stream,
+                                  series, 0};
+    const char *word = value > 0 ? "on" : "off";
+    char number[32];
+
+    /* A state is 0 or has been. A battery that falls to 99 is not one. */
+    if (check->hook == NULL ||
+        (islessgreater(value, 0) && islessgreater(previous, 0)) ||
+        !ends_constant_day(check, gauge) || gauge_is_ignored(check, gauge)) {
+        return false;
+    }
+    unquote_alert_name(name_gauge(check, gauge, label), series);
+    if ((gauge_habits(check, gauge)->traits & TRAIT_NUMERIC) != 0) {
+        if (gauge_behaviour(check, gauge).is_operated) {
+            return false;
+        }
+        (void)snprintf(number, sizeof number, "%.7g", value);
+        word = number;
+    } else if (series_find_alarm(&check->hook->names, key.stream, series) !=
+               ALARM_NONE) {
+        return false;
+    } else {
+        display_name_find(&check->hook->names, key.stream, series, &name);
+        word = display_name_state(&name, word) != NULL
+                   ? display_name_state(&name, word)
+                   : word;
+    }
+    (void)snprintf(text, sizeof text, "changed to %s for the first time", word);
+    report_state(check, gauge, (struct incident_finding){key, .text = text});
+    return true;
+}
