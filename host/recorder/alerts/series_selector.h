@@ -1,7 +1,7 @@
 /*
  * series_selector.h: selects series by STREAM:FIELD{TAG=VALUE}, with patterns.
  *
- * Module: recorder/config. Spec: spec/alerts.md 7.1. The field and the tags are
+ * Module: recorder/alerts. Spec: spec/alerts.md 7.1. The field and the tags are
  * optional. A * without quotes or a backslash stands for any text.
  */
 #ifndef QRES_HOST_SERIES_SELECTOR_H

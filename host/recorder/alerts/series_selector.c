@@ -1,7 +1,7 @@
 /*
  * series_selector.c: selects series by STREAM:FIELD{TAG=VALUE}, with patterns.
  *
- * Module: recorder/config. Spec: spec/alerts.md 7.1.
+ * Module: recorder/alerts. Spec: spec/alerts.md 7.1.
  */
 #include "series_selector.h"
 
