@@ -151,7 +151,7 @@ if(NOT QRES_SANITIZE) # daemon.influx covers the same routes
 endif()
 
 recorder_tests(main anomalies rule_schedules rule_timing training)
-recorder_tests(main recoveries)
+recorder_tests(main recoveries planned_silences)
 recorder_tests(heavy anomaly_peers incidents)
 recorder_tests(extended behaviour quiet_house uplink_bounds)
 recorder_tests(slow entities uplink_fleet uplink_pieces uplink_silence witness)

@@ -78,6 +78,7 @@ ROUTES = {
     "POST /api/v1/alerts/{id}/unacknowledge": (OPERATE, EVERY),
     "POST /api/v1/alerts/{id}/silence": (OPERATE, EVERY),
     "POST /api/v1/alerts/{id}/unsilence": (OPERATE, EVERY),
+    "POST /api/v1/silences": (OPERATE, EVERY),
     "POST /api/v1/notifications/test": (FULL, WHOLE),
     "POST /api/v1/pins": (FULL, WHOLE),
     "POST /api/v1/pins/remove": (FULL, WHOLE),

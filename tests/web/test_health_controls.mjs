@@ -163,6 +163,34 @@ test("after a crash, the full token undoes both", async () => {
   });
 });
 
+test("a silence is planned in the page's time zone, covers an alert and is ended", () =>
+  visit(
+    "health",
+    "night",
+    async (page) => {
+      const dialog = page.getByRole("dialog");
+      const planned = row(page, "Planned silences", "<b>defrost");
+      await page.getByLabel("Time zone").focus();
+      await page.getByLabel("Time zone").selectOption("Asia/Tokyo");
+      await press(page, "Plan a silence");
+      await dialog.getByLabel("Stream, or selector").fill("kitchen:temp > 5");
+      await dialog.getByLabel("Comment").fill("<b>defrost");
+      await press(dialog, "Plan silence");
+      await shows(dialog.getByRole("alert"), "without a condition");
+      await isAccessible(page);
+      await dialog.getByLabel("Stream, or selector").fill("kitchen:temp");
+      await press(dialog, "Plan silence");
+      await shows(planned, /kitchen:temp.*UTC\+09:00.*night/s);
+      await shows(row(page, "Active alerts", "warm"), /Silence….*Silenced until.*by night/s);
+      const [{ from_ms, until_ms }] = (await (await ask("api/v1/alerts")).json()).planned_silences;
+      assert.equal(Math.round((until_ms - from_ms) / HOUR), 2);
+      assert.equal(Math.abs(Math.round((Date.now() - from_ms) / HOUR)), 0);
+      await press(planned, "End silence");
+      await shows(row(page, "Active alerts", "warm"), /Acknowledge\s*Silence…\s*$/);
+    },
+    { expected: /status of 400/ },
+  ));
+
 test("a past alert opens at its time, and the remembered zone applies to every page", () =>
   visit("health", "read-token-file", async (page) => {
     const [{ time }] = OUTLIERS;

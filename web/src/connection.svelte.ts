@@ -77,14 +77,14 @@ async function hear(signal: AbortSignal, isThere: () => void): Promise<Said> {
   const { reputation } = status.node
     ? await fetchJson<Reputation>("api/v1/reputation", ["reputation"], { signal })
     : { reputation: [] };
-  const { alerts, incidents, rules = [], silences = [], dropped: omitted, writes } =
+  const { alerts, incidents, rules = [], silences = [], planned_silences: plannedSilences = [], dropped: omitted, writes } =
     await fetchJson<Alerts>("api/v1/alerts?active=yes", ["alerts"], { signal });
   const alertsNote = [
     omitted > 0 && `${some(omitted, "alert")} exceeded the recorder's limit`,
     !writes && "alerts cannot be saved; check the free space and permissions of the state directory",
   ].filter(Boolean).join("; ");
   const all = status.node?.members && members.list();
-  return { time, status, reputation, alerts, incidents, rules, silences, alertsNote, ...(all && { members: all }) };
+  return { time, status, reputation, alerts, incidents, rules, silences, plannedSilences, alertsNote, ...(all && { members: all }) };
 }
 
 /** Once for each run of the recorder, unless it fails. */

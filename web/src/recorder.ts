@@ -104,12 +104,22 @@ export interface Alert {
   silenced_until_ms?: number | null;
   silenced_by?: string | null;
   silence?: string | null;
+  is_silence_planned?: boolean;
 }
 
 export interface Silence extends Pick<Alert, "kind" | "stream" | "series" | "node" | "rule"> {
   id: string;
   until_ms: number;
   by?: string | null;
+}
+
+export interface PlannedSilence extends Pick<Silence, "id" | "until_ms" | "by"> {
+  /** Null for the whole site. */
+  selector: string | null;
+  /** It covers only the streams of the token that planned it. */
+  is_limited: boolean;
+  comment: string;
+  from_ms: number;
 }
 
 /** A token. Empty lists mean no limit. */
@@ -184,6 +194,7 @@ export interface Alerts {
   incidents?: Incident[];
   rules?: Rule[];
   silences?: Silence[];
+  planned_silences?: PlannedSilence[];
   alerts: Alert[];
   /** Not in the list of active alerts. */
   complete_from_ms?: number;
@@ -328,6 +339,7 @@ export interface Said {
   incidents: Incident[] | undefined;
   rules: Rule[];
   silences: Silence[];
+  plannedSilences: PlannedSilence[];
   /** Why alerts may be lost; otherwise empty. */
   alertsNote: string;
   reputation: Standing[];
@@ -365,6 +377,7 @@ const ANSWER = {
   incidents: [{ stream: "", start_ms: 0, text: "", columns: [""], kinds: [""] }],
   rules: [{ name: "", expression: "", checks: [{ stream: "" }] }],
   silences: [{ id: "", stream: "", until_ms: 0 }],
+  planned_silences: [{ id: "", comment: "", from_ms: 0, until_ms: 0 }],
   writers: [{ name: "", series: 0 }],
   changes: [{ time_ms: 0, text: "" }],
   notifications: { targets: [{ name: "" }] },

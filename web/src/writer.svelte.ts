@@ -72,6 +72,9 @@ export const access = {
   get mayConfigure(): boolean {
     return hasRole("full") && this.readsAll && !isLimited(acting()!);
   },
+  get mayPlanSilences(): boolean {
+    return hasRole("operate", "full");
+  },
   /** Whether it may acknowledge or silence the alert with this id, or end that silence. */
   mayHandle(id: string): boolean {
     return hasRole("operate", "full") && (!entered || !isLimited(entered.identity) || reachable.includes(id));
@@ -91,7 +94,7 @@ export const access = {
     const asked = entered;
     if (!asked || !isLimited(asked.identity)) return;
     const found = await send<Alerts>("GET", "alerts?active=yes", asked.secret).catch(() => undefined);
-    if (found && asked === entered) reachable = [found.alerts, found.incidents ?? [], found.silences ?? []].flat().map(({ id = "" }) => id);
+    if (found && asked === entered) reachable = [found.alerts, found.incidents ?? [], found.silences ?? [], found.planned_silences ?? []].flat().map(({ id = "" }) => id);
   },
 };
 

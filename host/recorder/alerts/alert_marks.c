@@ -11,10 +11,14 @@
 
 #include "base_collections.h"
 #include "change_notes.h"
+#include "silence_plan.h"
 #include "state_file.h"
 #include "wall_clock.h"
 
 #define MARKS_PATH "%s/alerts/marks"
+#define PLAN_NAME  "planned"
+/* Planned silences have small identifiers, so they are at the array's start. */
+#define PLAN_ID_MAX (UINT64_MAX >> 16)
 
 static const char *const mark_names[] = {"acknowledged", "silenced",
                                          "was-silenced"};
@@ -28,15 +32,34 @@ struct alert_mark *alert_marks_find(const struct alert_marks *marks,
 
 /* ---- scope of a silence ------------------------------------------------- */
 
+static const struct alert_mark *choose_longer(const struct alert_mark *a,
+                                              const struct alert_mark *b) {
+    return a == NULL || (b != NULL && b->time_s > a->time_s) ? b : a;
+}
+
+/* The longest among the silence of the key and the planned ones. */
+static const struct alert_mark *find_silence(const struct alert_marks *marks,
+                                             const struct alert_key *key) {
+    const struct alert_mark *found = alert_marks_find(marks, alert_key_id(key));
+
+    for (size_t i = 0; i < marks->count && marks->items[i].id <= PLAN_ID_MAX;
+         i++) {
+        const struct alert_mark *mark = &marks->items[i];
+
+        if (mark->plan != NULL && silence_plan_covers(mark->plan, marks, key)) {
+            found = choose_longer(found, mark);
+        }
+    }
+    return found;
+}
+
 const struct alert_mark *alert_marks_cover_key(const struct alert_marks *marks,
                                                const struct alert_key *key) {
-    const struct alert_mark *own;
     const struct alert_mark *wide = NULL;
 
     if (marks->count == 0) {
         return NULL;
     }
-    own = alert_marks_find(marks, alert_key_id(key));
     if (key->kind != ALERT_RULE && !alert_is_failure(key->kind)) {
         const struct alert_key device = {ALERT_INCIDENT, key->stream,
                                          incident_find_device(key->series),
@@ -44,8 +67,7 @@ const struct alert_mark *alert_marks_cover_key(const struct alert_marks *marks,
 
         wide = alert_marks_find(marks, alert_key_id(&device));
     }
-    return own == NULL || (wide != NULL && wide->time_s > own->time_s) ? wide
-                                                                       : own;
+    return choose_longer(find_silence(marks, key), wide);
 }
 
 /* Returns a bit for each kind of the incident that is silenced in a column. */
@@ -60,10 +82,9 @@ static unsigned cover_column(const struct alert_marks *marks,
     for (unsigned kind = 0; kind < ALERT_INCIDENT; kind++) {
         const struct alert_key key = {(enum alert_kind)kind, alert->key.stream,
                                       series, alert->key.node};
-        const struct alert_mark *mark =
-            (alert->incident.kinds >> kind & 1) != 0
-                ? alert_marks_find(marks, alert_key_id(&key))
-                : NULL;
+        const struct alert_mark *mark = (alert->incident.kinds >> kind & 1) != 0
+                                            ? find_silence(marks, &key)
+                                            : NULL;
 
         if (mark != NULL) {
             kinds |= 1u << kind;
@@ -99,13 +120,26 @@ const struct alert_mark *alert_marks_cover(const struct alert_marks *marks,
 
 /* ---- changes ------------------------------------------------------------ */
 
+uint64_t alert_mark_plan_id(const struct silence_plan *plan, int64_t end_s) {
+    uint64_t hash =
+        alert_hash((uint64_t)plan->terms.start_s, plan->terms.scope);
+
+    return alert_hash(hash + (uint64_t)end_s, plan->terms.selector) &
+           PLAN_ID_MAX;
+}
+
+static void free_mark(struct alert_mark *mark) {
+    free(mark->alert);
+    silence_plan_free(mark->plan);
+}
+
 static void remove_mark(struct alert_marks *marks, uint64_t id) {
     struct alert_mark *mark = alert_marks_find(marks, id);
 
     if (mark != NULL) {
         size_t at = (size_t)(mark - marks->items);
 
-        free(mark->alert);
+        free_mark(mark);
         ARRAY_REMOVE(marks, at, 1);
     }
 }
@@ -114,13 +148,19 @@ static int put_mark(struct alert_marks *marks, struct alert_mark mark) {
     size_t at;
 
     RETURN_IF_ERROR(ARRAY_RESERVE(marks, 1));
-    mark.alert = alert_copy(mark.alert);
-    if (mark.alert == NULL) {
+    if (mark.plan != NULL) {
+        const char *remedy;
+
+        mark.plan = silence_plan_create(&mark.plan->terms, &remedy);
+    } else {
+        mark.id = mark.kind == MARK_SILENCED ? alert_key_id(&mark.alert->key)
+                  : mark.kind == MARK_ACKNOWLEDGED ? alert_id(mark.alert)
+                                                   : ~alert_id(mark.alert);
+        mark.alert = alert_copy(mark.alert);
+    }
+    if (mark.alert == NULL && mark.plan == NULL) {
         return QRES_E_MEMORY;
     }
-    mark.id = mark.kind == MARK_SILENCED       ? alert_key_id(&mark.alert->key)
-              : mark.kind == MARK_ACKNOWLEDGED ? alert_id(mark.alert)
-                                               : ~alert_id(mark.alert);
     remove_mark(marks, mark.id);
     for (at = marks->count; at != 0 && marks->items[at - 1].id > mark.id;) {
         at--;
@@ -140,12 +180,14 @@ int alert_marks_apply(struct alert_marks *marks,
         added.kind = MARK_WAS_SILENCED;
         RETURN_IF_ERROR(put_mark(marks, added));
     }
-    return added.alert != NULL ? put_mark(marks, change->added) : QRES_OK;
+    return added.alert != NULL || added.plan != NULL
+               ? put_mark(marks, change->added)
+               : QRES_OK;
 }
 
 void alert_marks_free(struct alert_marks *marks) {
     for (size_t i = 0; i < marks->count; i++) {
-        free(marks->items[i].alert);
+        free_mark(&marks->items[i]);
     }
     ARRAY_FREE(marks);
 }
@@ -153,12 +195,35 @@ void alert_marks_free(struct alert_marks *marks) {
 void mark_change_free(struct mark_change *change) {
     if (change != NULL) {
         ARRAY_FREE(&change->removed);
-        free(change->added.alert);
+        free_mark(&change->added);
         free(change);
     }
 }
 
 /* ---- the file ----------------------------------------------------------- */
+
+static int parse_plan(struct alert_marks *marks, struct alert_mark mark,
+                      char *record) {
+    struct silence_terms terms;
+    char *fields[5];
+    const char *remedy;
+    int64_t id;
+    int result = QRES_OK;
+
+    if (!alert_split(record, fields, 5)) {
+        return QRES_OK;
+    }
+    terms = (struct silence_terms){0, fields[2], fields[3], fields[4]};
+    if (scalar_parse_integer(fields[0], 0, PLAN_ID_MAX, &id) &&
+        scalar_parse_integer(fields[1], 0, ALERT_TIME_MAX_S, &terms.start_s) &&
+        (mark.plan = silence_plan_create(&terms, &remedy)) != NULL) {
+        mark.id = (uint64_t)id;
+        mark.kind = MARK_SILENCED;
+        result = put_mark(marks, mark);
+        silence_plan_free(mark.plan);
+    }
+    return result;
+}
 
 int alert_marks_parse(struct alert_marks *marks,
                       const struct qres_buffer *text) {
@@ -166,24 +231,30 @@ int alert_marks_parse(struct alert_marks *marks,
 
     for (size_t at = 0; (line = state_file_line(text, &at)) != NULL;) {
         struct alert alert;
-        struct alert_mark mark = {.alert = &alert};
+        struct alert_mark mark = {0};
         char *fields[3];
         char *name;
 
-        if (!alert_split(line, fields, 3) || !alert_parse(fields[2], &alert)) {
+        if (!alert_split(line, fields, 3)) {
             continue;
         }
         if ((name = strchr(fields[1], ' ')) != NULL) {
             *name++ = '\0';
             (void)snprintf(mark.by, sizeof mark.by, "%s", name);
         }
+        if (!scalar_parse_integer(fields[1], 0, ALERT_TIME_MAX_S,
+                                  &mark.time_s)) {
+            continue;
+        }
         while (mark.kind < MARK_WAS_SILENCED &&
                strcmp(line, mark_names[mark.kind]) != 0) {
             mark.kind++;
         }
-        if (strcmp(line, mark_names[mark.kind]) == 0 &&
-            scalar_parse_integer(fields[1], 0, ALERT_TIME_MAX_S,
-                                 &mark.time_s)) {
+        if (strcmp(line, PLAN_NAME) == 0) {
+            RETURN_IF_ERROR(parse_plan(marks, mark, fields[2]));
+        } else if (strcmp(line, mark_names[mark.kind]) == 0 &&
+                   alert_parse(fields[2], &alert)) {
+            mark.alert = &alert;
             RETURN_IF_ERROR(put_mark(marks, mark));
         }
     }
@@ -195,6 +266,7 @@ int alert_marks_read(struct alert_marks *marks, const char *state,
     struct qres_buffer text = {0};
     int result;
 
+    marks->state = state;
     RETURN_IF_ERROR(
         state_file_read(STATE_PATH(MARKS_PATH, state), &text, fault));
     result = fault_code(fault, alert_marks_parse(marks, &text));
@@ -202,16 +274,29 @@ int alert_marks_read(struct alert_marks *marks, const char *state,
     return result;
 }
 
+static int print_mark(const struct alert_mark *mark, struct qres_buffer *text) {
+    char line[ALERT_RECORD_SIZE];
+
+    if (mark->plan != NULL) {
+        const struct silence_terms *terms = &mark->plan->terms;
+
+        return state_file_print(text,
+                                PLAN_NAME "\t%" PRId64 " %s\t%" PRIu64
+                                          "\t%" PRId64 "\t%s\t%s\t%s\n",
+                                mark->time_s, mark->by, mark->id,
+                                terms->start_s, terms->scope, terms->selector,
+                                terms->comment);
+    }
+    (void)alert_format(mark->alert, line);
+    return state_file_print(text, "%s\t%" PRId64 " %s\t%s",
+                            mark_names[mark->kind], mark->time_s, mark->by,
+                            line);
+}
+
 static int print_marks(const struct alert_marks *marks,
                        struct qres_buffer *text) {
     for (size_t i = 0; i < marks->count; i++) {
-        const struct alert_mark *mark = &marks->items[i];
-        char line[ALERT_RECORD_SIZE];
-
-        (void)alert_format(mark->alert, line);
-        RETURN_IF_ERROR(state_file_print(text, "%s\t%" PRId64 " %s\t%s",
-                                         mark_names[mark->kind], mark->time_s,
-                                         mark->by, line));
+        RETURN_IF_ERROR(print_mark(&marks->items[i], text));
     }
     return qres_buffer_put(text, "\n", 1);
 }

@@ -172,7 +172,8 @@ static void end_silences(struct alert_store *store) {
         const struct alert_mark *mark = &store->marks.items[i];
 
         if (mark->kind == MARK_SILENCED && mark->time_s <= now_s &&
-            !is_foreign_rule(store, &mark->alert->key) &&
+            (mark->plan != NULL ||
+             !is_foreign_rule(store, &mark->alert->key)) &&
             (count < ENDINGS_MAX || mark->time_s == 0)) {
             if (count++ == 0) {
                 alert_list_visit_active(&store->list, collect_silenced,

@@ -210,6 +210,9 @@ struct alert_journal {
 #define ALERT_MARK_MAX 30000 /* more than the listed alerts */
 #define MARK_NAME_SIZE 65
 
+struct display_names;
+struct silence_plan;
+
 /* The last keeps a silence's name with its alert, after both have ended. */
 enum mark_kind { MARK_ACKNOWLEDGED, MARK_SILENCED, MARK_WAS_SILENCED };
 
@@ -219,16 +222,26 @@ struct alert_mark {
     bool is_used;   /* while sweeping */
     int64_t time_s; /* of the acknowledgement, or the end of the silence */
     char by[MARK_NAME_SIZE]; /* the token; empty if release 0.7 made the mark */
-    struct alert *alert;     /* its own copy */
+    struct alert *alert;     /* its own copy; NULL if it has a plan */
+    struct silence_plan *plan; /* likewise, of a planned silence; or NULL */
 };
 
-/* Sorted by `id`. Zeroed is empty. */
-ARRAY_STRUCT(alert_marks, struct alert_mark);
+/* An array, sorted by `id`. Zeroed is empty. */
+struct alert_marks {
+    struct alert_mark *items;
+    size_t count;
+    size_t capacity;
+    /* For the selectors of planned silences. `names` may be NULL. */
+    const char *state;
+    const struct display_names *names;
+    struct qres_cell (*find_class)(const struct display_names *names,
+                                   const char *stream, struct qres_cell key);
+};
 
 /* Allocated and zeroed. The store frees it after `on_done`. */
 struct mark_change {
     struct u64_array removed; /* identifiers */
-    struct alert_mark added;  /* unless its alert is NULL; always has `by` */
+    struct alert_mark added;  /* if it has an alert or plan; always `by` */
     char line[4 * ALERT_TEXT_SIZE]; /* for the record of changes, or empty */
     struct fault fault;
     void (*on_done)(const struct mark_change *change); /* or NULL */
@@ -236,6 +249,8 @@ struct mark_change {
     struct mark_change *next;
 };
 
+/* The `id` of a mark with this plan and end. */
+uint64_t alert_mark_plan_id(const struct silence_plan *plan, int64_t end_s);
 /* NULL if there is none. */
 struct alert_mark *alert_marks_find(const struct alert_marks *marks,
                                     uint64_t id);

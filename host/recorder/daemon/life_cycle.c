@@ -566,6 +566,8 @@ int recorder_open(struct recorder *recorder) {
         dashboard_settings_open(&recorder->dashboard);
         database_routes_open(&recorder->routes, recorder->state);
         alert_store_open(&recorder->hook.alerts, recorder->state);
+        recorder->hook.alerts.marks.names = &recorder->hook.names;
+        recorder->hook.alerts.marks.find_class = display_names_class;
         unprotected_open(&recorder->hook,
                          settings_identify(&recorder->settings));
         group_commit_open(&recorder->group);

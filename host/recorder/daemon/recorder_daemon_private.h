@@ -435,6 +435,10 @@ web_page web_acknowledge;
 web_page web_unacknowledge;
 web_page web_silence;
 web_page web_unsilence;
+web_page web_plan_silence;
+/* Whether the caller may see a silence in the list, and end it. */
+bool web_covers_silence(const struct web_call *call,
+                        const struct alert_mark *mark);
 
 /* web_metrics.c */
 web_page web_metrics;

@@ -79,6 +79,8 @@ static const struct route {
      .page = web_silence, .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v1/alerts/{id}/unsilence", SCOPED(OPERATE),
      .page = web_unsilence, .kind = HTTP_WRITE},
+    {HTTP_POST, "/api/v1/silences", SCOPED(OPERATE), .page = web_plan_silence,
+     .kind = HTTP_WRITE},
     {HTTP_GET, "/api/v1/behaviour", SCOPED(READ), .page = web_behaviour},
     {HTTP_GET, "/api/v1/genes", RIGHT_READ, .write = web_genes,
      .needs_swarm = true},

@@ -12,6 +12,7 @@
 #include "protocol_http.h"
 #include "recorder_alerts.h"
 #include "recorder_daemon_private.h"
+#include "silence_plan.h"
 #include "value_math.h"
 #include "wall_clock.h"
 
@@ -162,6 +163,8 @@ static void write_marks(struct alert_query *query, const struct alert *alert) {
     } else {
         json_null(json, "silence");
     }
+    json_bool(json, "is_silence_planned",
+              silence != NULL && silence->plan != NULL);
 }
 
 /* The journal has that of a past alert in the text, before any unit. */
@@ -222,18 +225,30 @@ static void write_alert(void *context, struct alert *alert) {
     json_close(json, '}');
 }
 
-static void write_silences(struct alert_query *query) {
+static void write_terms(struct json *json, const struct silence_terms *terms) {
+    json_text(json, "selector",
+              terms->selector[0] != '\0' ? terms->selector : NULL);
+    json_bool(json, "is_limited", scope_is_limited(terms->scope));
+    json_text(json, "comment", terms->comment);
+    json_integer(json, "from_ms", terms->start_s * 1000);
+}
+
+static void write_silences(struct alert_query *query, bool is_planned) {
     struct json *json = &query->json;
 
-    json_open(json, "silences", '[');
+    json_open(json, is_planned ? "planned_silences" : "silences", '[');
     for (size_t i = 0; i < query->marks->count; i++) {
         const struct alert_mark *mark = &query->marks->items[i];
 
-        if (mark->kind == MARK_SILENCED &&
-            web_covers_alert(query->call, mark->alert)) {
+        if (mark->kind == MARK_SILENCED && (mark->plan != NULL) == is_planned &&
+            web_covers_silence(query->call, mark)) {
             json_open(json, NULL, '{');
             write_id(json, "id", mark->id);
-            write_key(query, mark->alert, false);
+            if (is_planned) {
+                write_terms(json, &mark->plan->terms);
+            } else {
+                write_key(query, mark->alert, false);
+            }
             write_mark_time(json, "until_ms", mark);
             write_mark_name(json, "by", mark);
             json_close(json, '}');
@@ -416,7 +431,8 @@ void web_alerts(const struct web_call *call) {
         write_rules(&query, scope_is_limited(call->caller->token.scope)
                                 ? NULL
                                 : query.rules);
-        write_silences(&query);
+        write_silences(&query, false);
+        write_silences(&query, true);
         if (!query.is_active_only) {
             json_integer(json, "complete_from_ms",
                          alert_store_complete_from_s(store) * 1000);
@@ -599,7 +615,7 @@ void web_write_mark_metrics(const struct web *web, FILE *out) {
     for (size_t i = 0; i < store->marks.count; i++) {
         const struct alert_mark *mark = &store->marks.items[i];
 
-        if (mark->kind == MARK_SILENCED) {
+        if (mark->kind == MARK_SILENCED && mark->plan == NULL) {
             put_alert_metric(&metrics, "qres_silence_end_timestamp_seconds",
                              mark->alert, false, (double)mark->time_s);
         }

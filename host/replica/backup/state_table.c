@@ -191,7 +191,7 @@ const struct state_entry state_table[] = {
      .removal = "its notifications are not sent",
      .contents = "Notifications that wait for delivery or may be repeated"},
     {"alerts/marks", SYNC_ALWAYS, COPY_FIRST, &patterned_file_kind,
-     .shape = "^((acknowledged|(was-)?silenced)\t[^\n]*\n|\n)+$",
+     .shape = "^((acknowledged|(was-)?silenced|planned)\t[^\n]*\n|\n)+$",
      .removal = "acknowledge and silence the alerts again",
      .contents = "Acknowledgements and silences"},
     {"changes/record", SYNC_ALWAYS, COPY_FIRST, &patterned_file_kind,

@@ -15,9 +15,10 @@
   import { storedSensors, storedStreams, type StoredSensor, type StoredStream } from "./archive";
   import ExportAlerts from "./ExportAlerts.svelte";
   import Notifications from "./Notifications.svelte";
+  import PlanSilence from "./PlanSilence.svelte";
   import { Polled } from "./polled.svelte";
   import Table from "./Table.svelte";
-  import { alertRow, changeRows, connectionRows, deviceRows, heartbeatRows, neighbourRows, ruleRows, sensorRows, silenceRows, sourceRows, writerRows } from "./tables";
+  import { alertRow, changeRows, connectionRows, deviceRows, heartbeatRows, neighbourRows, plannedSilenceRows, ruleRows, sensorRows, silenceRows, sourceRows, writerRows } from "./tables";
 
   let { said }: { said: Said } = $props();
 
@@ -32,13 +33,14 @@
   const changes = new Polled<Changes>();
   let filter = $state("");
   let showsFindings = $state(false);
+  let isPlanning = $state(false);
 
   const { node, process } = $derived(said.status);
   const isLive = $derived(connection.state === "live");
   const problems = $derived(activeProblems(said));
   const alerts = $derived(activeAlerts(said));
   /** Changes with each mark or rule, which then also has a new entry in the record. */
-  const version = $derived([...handledCounts(alerts), ...said.rules.map(({ name, expression }) => name + expression)].join());
+  const version = $derived([...handledCounts(alerts), said.plannedSilences.length, ...said.rules.map(({ name, expression }) => name + expression)].join());
   const sources = $derived(sourceRows(said, streams.value, [...alerts, ...groupedOutages(said)]));
   const stream = $derived(address.get("stream") ?? sources[0]?.stream);
   const readings = $derived([...(streams.value?.values() ?? [])].reduce((sum, one) => sum + one.readings, 0));
@@ -123,7 +125,11 @@
   {#if access.mayConfigure}
     <button class="framed" aria-haspopup="dialog" onclick={() => setup.open({ series: [] })}>Edit rules</button>
   {/if}
+  {#if access.mayPlanSilences}
+    <button class="framed" aria-haspopup="dialog" onclick={() => (isPlanning = true)}>Plan a silence</button>
+  {/if}
 </div>
+{#if isPlanning}<PlanSilence streams={sources.map((one) => one.stream)} onclose={() => (isPlanning = false)} />{/if}
 <Table
   title="Active alerts"
   headers={["Subject", "Reason", "Since"]}
@@ -133,6 +139,7 @@
 />
 {#if said.status.notifications}<Notifications notifications={said.status.notifications} {filter} />{/if}
 <Table title="Heartbeat" headers={["Service", "Last delivery", "Interval", "Problem"]} rows={heartbeatRows(said)} {filter} />
+<Table title="Planned silences" headers={["Subject", "Comment", "Start", "End", "Planned by"]} rows={plannedSilenceRows(said)} {filter} />
 <Table title="Silences" headers={["Subject", origin, "Silenced alerts", "Until", "Silenced by"]} rows={silenceRows(said)} {filter} />
 <Table title="Rules" headers={["Rule", "Condition", "Series"]} rows={ruleRows(said)} {filter} />
 {#if access.readsAll}<Storage />{/if}

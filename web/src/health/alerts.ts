@@ -16,7 +16,7 @@ export interface Handling {
   /** The names of tokens. The second stays when the silence has ended. */
   acknowledgedBy?: string | undefined;
   silencedBy?: string | undefined;
-  /** The id of the silence. */
+  /** The id of the silence. A planned one covers other alerts too, so only its own row offers to end it. */
   silence?: string | undefined;
 }
 
@@ -111,7 +111,7 @@ export function fromAlert(alert: Alert): Problem {
     silencedUntil: alert.silenced_until_ms ?? undefined,
     acknowledgedBy: alert.acknowledged_by ?? undefined,
     silencedBy: alert.silenced_by ?? undefined,
-    silence: alert.silence ?? undefined,
+    silence: alert.is_silence_planned ? undefined : (alert.silence ?? undefined),
   };
   // Its stream is no recorded one, even if one has the same name.
   if (alert.kind === "unprotected") return { ...common, stream: "", noun: "recorder check" };
@@ -261,7 +261,7 @@ export const briefReason = ({ text }: Problem): string => text.replace(/ \(value
 
 /** ["1 acknowledged", "2 silenced"] */
 export function handledCounts(alerts: Problem[]): string[] {
-  const lists = { acknowledged: alerts.filter((one) => one.acknowledged), silenced: alerts.filter((one) => one.silence) };
+  const lists = { acknowledged: alerts.filter((one) => one.acknowledged), silenced: alerts.filter((one) => one.silencedUntil) };
   return Object.entries(lists).flatMap(([word, { length }]) => (length > 0 ? `${count(length)} ${word}` : []));
 }
 

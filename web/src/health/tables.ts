@@ -114,6 +114,18 @@ export function heartbeatRows({ status: { heartbeat } }: Said): Row[] {
   return [{ name: label, ...HEARTBEATS[state], cells }];
 }
 
+export function plannedSilenceRows({ plannedSilences }: Said): Row[] {
+  return [...plannedSilences]
+    .sort((a, b) => a.from_ms - b.from_ms)
+    .map(({ id, selector, is_limited, comment, from_ms, until_ms, by }) => ({
+      name: selector ?? (is_limited ? "All streams" : "The whole site"),
+      detail: is_limited ? "within the limit of its token" : "",
+      states: [],
+      cells: [comment, timestamp(from_ms), timestamp(until_ms), by ?? "unknown"],
+      handling: { silence: id },
+    }));
+}
+
 export function silenceRows({ silences }: Said): Row[] {
   return silences.map((one) => {
     const scope = one.kind === "incident" ? "All except rules" : one.rule ? `Rule ${one.rule}` : LOOKS[stateOf(one.kind)].label;

@@ -1,1 +1,0 @@
-import{Xn as e}from"./index-DjnNqUf8.js";e();
