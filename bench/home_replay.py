@@ -2,10 +2,10 @@
 
 import json
 import re
-import select
 import sys
 import tempfile
-from collections.abc import Iterable, Iterator, Sequence
+import threading
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
@@ -48,7 +48,7 @@ class Receiver(BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         size = int(self.headers["Content-Length"])
-        self.server.post = json.loads(self.rfile.read(size))
+        self.server.posts.append(json.loads(self.rfile.read(size)))
         self.send_response(204)
         self.end_headers()
 
@@ -59,19 +59,16 @@ class Receiver(BaseHTTPRequestHandler):
 class Phone(HTTPServer):
     """A grouping webhook, which receives the same messages as ntfy and their parts."""
 
-    post: dict[str, Any]
-
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), Receiver)
+        self.posts: list[dict[str, Any]] = []  # complete whenever the recorder is idle
         self.options = ["--webhook", f"http://127.0.0.1:{self.server_port}/",
                         "--webhook-group", "yes"]
+        threading.Thread(target=self.serve_forever, daemon=True).start()
 
-    def receive(self, recorder: SteppedRecorder, now_s: int) -> Iterator[Message]:
-        """An idle recorder has sent its requests, and waits for the replies."""
-        while select.select([self], [], [], 0)[0]:
-            self.handle_request()
-            yield Message(now_s, self.post)
-            recorder.settle()
+    def server_close(self) -> None:
+        self.shutdown()
+        super().server_close()
 
 
 @dataclass(frozen=True)
@@ -110,7 +107,6 @@ class Replay:
                     recorder.stop()
                     processes.append(recorder.start(*arguments))
                 recorder.advance(now_s)
-                self.messages.extend(phone.receive(recorder, now_s))
                 body = ""
                 while waiting and waiting[-1][0] <= now_s:
                     body += waiting.pop()[1]
@@ -120,7 +116,8 @@ class Replay:
                     recorder.advance(now_s + 1)
                 elif body:
                     recorder.write(body)
-                self.messages.extend(phone.receive(recorder, now_s))
+                while phone.posts:
+                    self.messages.append(Message(now_s, phone.posts.pop(0)))
                 for call in calls.readlines():
                     kind, stream, text = call.rstrip().split(" ", 2)
                     events.append(Event(now_s, kind, unquote(stream), text))
