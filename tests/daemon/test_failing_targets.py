@@ -45,10 +45,13 @@ class WebHandler(BaseHTTPRequestHandler):
         for header in self.server.headers.items():
             self.send_header(*header)
         self.end_headers()
+        self.wfile.write(self.server.reply.encode())
 
     def do_GET(self):
         self.server.requests.append({"kind": "GET"})
-        self.send_error(404)
+        self.send_response(200 if self.path == "/ping" else 404)
+        self.end_headers()
+        self.wfile.write(self.server.reply.encode())
 
     def log_message(self, *_):
         pass
@@ -57,7 +60,7 @@ class WebHandler(BaseHTTPRequestHandler):
 class Web(Server):
     def __init__(self, status=200, **headers):
         super().__init__(WebHandler)
-        self.status, self.requests, self.accepted = status, [], []
+        self.status, self.requests, self.accepted, self.reply = status, [], [], ""
         self.headers = {key.replace("_", "-"): text for key, text in headers.items()}
         self.options = "--webhook", f"http://{self.place}/s3cret"
 
@@ -371,6 +374,59 @@ def the_check_explains_a_redirect(site):
     assert len(hook.requests) == 5
 
 
+# ---- replies ----------------------------------------------------------------
+
+CONFIRMATIONS = (
+    "",  # Discord, Home Assistant, a Teams workflow
+    "ok",  # Slack's webhooks, Mattermost
+    "1",  # a Teams connector
+    "OK",  # Healthchecks
+    '{"ok":true,"result":{"ok":false,"text":"<html>"}}',  # Telegram, Uptime Kuma
+    '{"id":25,"message":"{\\"ok\\":false}","extras":{"ok":false}}',  # Gotify, ntfy
+    "<?xml version='1.0'?>\n<TwilioResponse><Body>a</Body></TwilioResponse>",
+    "<PublishResponse/>")
+REFUSALS = (
+    '{"ok":false,"error":"not_in_channel s3cret"}',
+    '\ufeff {\n "error": {"ok": true},\n "ok" : false,\n "log": "' + 5000 * "x" + '"}',
+    "OK (not found)",
+    "Webhook message delivery failed with error: Microsoft Teams endpoint returned")
+PAGES = (
+    "<!DOCTYPE html>\n<html><form>s3cret", "\ufeff\r\n\t<HTML lang=en>", "<form\n>",
+    '<?xml version="1.0"?><!-- <a1> --><html xmlns="x">', "<!--" + 5000 * "x",
+    "<!doctype html><nav>")
+
+
+def all_targets_judge_the_body_of_a_reply(site):
+    hook = Web(Content_Type="text/html")
+    targets = (*hook.options, "--ntfy", f"http://{hook.place}/topic",
+               "--heartbeat", f"http://{hook.place}/ping")
+    for replies, status, text in ((CONFIRMATIONS, 0, "delivered"),
+                                  (REFUSALS, 3, "refusal"), (PAGES, 3, "web page")):
+        for hook.reply in replies:
+            done = run_program("qresd", "--check-notifications", *targets)
+            said = done.stdout + done.stderr
+            assert (done.returncode, said.count(text)) == (status, 3), (hook.reply, said)
+            assert "s3cret" not in said, said
+    check(0, "delivered", *hook.options, "--webhook-accept-redirect", "yes")
+    hook.reply = REFUSALS[0]
+    check(3, "refusal", *hook.options, "--webhook-accept-redirect", "yes")
+
+
+def a_refusal_is_repeated_and_a_page_is_reported(site):
+    good, refusing, page = Web(), Web(), Web()
+    refusing.reply, page.reply = REFUSALS[0], PAGES[0]
+    site.start(*RULE, *good.options, *refusing.options, *page.options)
+    site.report(1, "a")
+    site.wait(7 * MINUTE, 30)
+    assert [x["is_failing"] for x in site.targets()] == [False, True, True]
+    assert [series for _, series in reports(good)] == [
+        "target:webhook-3", "target:webhook-2"]
+    assert page.kinds().count("firing") == 1 < refusing.kinds().count("firing")
+    refusing.reply = '{"ok":true}'
+    site.wait(6 * MINUTE, 30)
+    assert [(x["queued"], x["is_failing"]) for x in site.targets()][1] == (0, False)
+
+
 # ---- templates --------------------------------------------------------------
 
 
@@ -446,6 +502,8 @@ CASES = [
     a_redirect_ends_the_repetition_with_a_warning,
     a_redirect_ends_all_parts_of_a_shared_message,
     the_check_explains_a_redirect,
+    all_targets_judge_the_body_of_a_reply,
+    a_refusal_is_repeated_and_a_page_is_reported,
     templates_keep_device_text_as_text,
     a_faulty_template_is_refused,
 ]

@@ -657,8 +657,8 @@ const struct setting_key setting_keys[] = {
     {"webhook-accept-redirect", "yes|no", TOPIC_NOTIFICATION,
      REMOTE("boolean", WEBHOOK, ACCEPT_REDIRECT), .can_repeat = true,
      .choices = "yes no", .unset = "no",
-     .help = "take status 302 or 303 from the preceding webhook URL as a "
-             "confirmation",
+     .help = "take status 302 or 303, or a web page, from the preceding "
+             "webhook URL as a confirmation",
      .details = "A redirect is never followed."},
     {"smtp-hello-name", "NAME", TOPIC_NOTIFICATION,
      REMOTE("text", SMTP, HELLO_NAME), .can_repeat = true,

@@ -10,6 +10,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "base_json.h"
 #include "curl_client.h"
 
 #define CONNECT_TIMEOUT_S 15L
@@ -130,32 +131,80 @@ static bool redirects_to_tls(const struct remote_attempt *attempt) {
     return strcmp(url + (*url == '/'), location + (*location == '/')) == 0;
 }
 
-/* Scripts redirect after their work, and login pages instead of it. */
-static void explain_redirect(struct remote_attempt *attempt, long status) {
-    const struct setting_key *key =
-        remote_settings_key(attempt->request.kind, REMOTE_ACCEPT_REDIRECT);
-
-    if (redirects_to_tls(attempt)) {
-        fail_attempt(attempt,
-                     "HTTP %ld: the server redirects to https://, so the "
-                     "message is lost; change the URL to https://",
-                     status);
-    } else if (attempt->request.accepts_redirect) {
+/* Scripts answer like this after their work, and login pages instead of it. */
+static void leave_unconfirmed(struct remote_attempt *attempt, long status,
+                              const char *cause) {
+    if (attempt->request.accepts_redirect) {
         return;
-    } else if (key != NULL) {
-        fail_attempt(attempt,
-                     "HTTP %ld: the server redirects, so the delivery is "
-                     "unconfirmed and is not repeated; if messages arrive, set "
-                     "%s = yes, and otherwise check the URL and the login",
-                     status, key->name);
-    } else {
-        fail_attempt(attempt,
-                     "HTTP %ld: the server redirects, perhaps to a login page, "
-                     "so the delivery is unconfirmed and is not repeated; "
-                     "check the URL and the login",
-                     status);
     }
+    fail_attempt(attempt,
+                 "HTTP %ld: %s, so the delivery is unconfirmed and is not "
+                 "repeated; %scheck the URL and the login",
+                 status, cause,
+                 attempt->request.kind == REMOTE_WEBHOOK
+                     ? "if messages arrive, set webhook-accept-redirect = yes, "
+                       "and otherwise "
+                     : "");
     attempt->reply.outcome = DELIVERY_UNCONFIRMED;
+}
+
+/* Some services confirm in XML, so the first element decides. */
+static bool is_web_page(const char *body) {
+    static const char *const elements[] = {
+        "html", "head",   "body",   "title", "meta", "link", "script", "style",
+        "form", "iframe", "center", "table", "div",  "span", "main",   "h1",
+        "h2",   "h3",     "font",   "p",     "a",    "b",    "br"};
+    bool is_page = strncasecmp(body, "<!doctype html", 14) == 0;
+
+    while (body != NULL && body[0] == '<' &&
+           is_byte_in((uint8_t)body[1], "?!")) {
+        body = strstr(body, strncmp(body, "<!--", 4) == 0 ? "-->" : ">");
+        body = body != NULL ? strchr(body, '<') : NULL;
+    }
+    for (size_t i = 0; i < sizeof elements / sizeof *elements; i++) {
+        size_t size = strlen(elements[i]);
+
+        is_page |=
+            body == NULL ||
+            (body[0] == '<' && strncasecmp(body + 1, elements[i], size) == 0 &&
+             is_byte_in((uint8_t)body[1 + size], "> /\t\r\n"));
+    }
+    return is_page;
+}
+
+/* Slack's API, Healthchecks and Teams connectors refuse with status 200. */
+static bool is_refusal(const char *body) {
+    struct json_scanner scanner = {.input = qres_cell_of(body)};
+    struct json_token_member member;
+
+    while (json_token_member(&scanner, &member)) {
+        if (qres_cell_is(member.key, "\"ok\"")) {
+            return qres_cell_is(member.value.span, "false");
+        }
+    }
+    return strstr(body, "OK (not found)") == body ||
+           strstr(body, "Webhook message delivery failed") == body;
+}
+
+/* The content type proves nothing: Slack sends its "ok" as text/html. */
+static void check_reply(struct remote_attempt *attempt, long status) {
+    const struct qres_cell text = qres_line_unmarked(
+        (struct qres_cell){attempt->client.body, attempt->client.body_size});
+    const char *body = (const char *)text.text;
+
+    body += strspn(body, " \t\r\n");
+    if (is_refusal(body)) {
+        fail_attempt(
+            attempt,
+            "HTTP %ld, but the reply is a refusal; copy the URL again, "
+            "and check the login and the settings at the service",
+            status);
+    } else if (is_web_page(body) && attempt->request.kind == REMOTE_WEBHOOK) {
+        leave_unconfirmed(attempt, status, "the reply is a web page");
+    } else if (is_web_page(body)) { /* no message has arrived, so try again */
+        fail_attempt(attempt, "the reply is a web page, such as a login form; "
+                              "check the URL and the login");
+    }
 }
 
 static unsigned read_pause_s(const struct curl_client *client, long status) {
@@ -185,18 +234,21 @@ static void post_json(struct remote_attempt *attempt) {
 
     if (code != CURLE_OK) {
         explain_connection(attempt, code);
-    } else if ((status == 302 || status == 303) &&
-               type->write_payload != NULL) {
-        explain_redirect(attempt, status);
-    } else if (status / 100 != 2) {
+    } else if (status / 100 == 2) {
+        check_reply(attempt, status);
+    } else if ((status != 302 && status != 303) ||
+               type->write_payload == NULL) {
         explain_http_status(attempt, status);
         attempt->reply.pause_s = read_pause_s(client, status);
-    } else if (type->check_reply != NULL) {
-        const char *problem = type->check_reply((const char *)client->body);
-
-        if (problem != NULL) {
-            fail_attempt(attempt, "%s", problem);
-        }
+    } else if (redirects_to_tls(attempt)) {
+        fail_attempt(attempt,
+                     "HTTP %ld: the server redirects to https://, so the "
+                     "message is lost; change the URL to https://",
+                     status);
+        attempt->reply.outcome = DELIVERY_UNCONFIRMED;
+    } else {
+        leave_unconfirmed(attempt, status,
+                          "the server redirects, perhaps to a login page");
     }
 }
 

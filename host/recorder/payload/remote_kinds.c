@@ -1,5 +1,5 @@
 /*
- * remote_kinds.c: the URLs, payloads and replies of ntfy, webhooks and e-mail.
+ * remote_kinds.c: the URLs and payloads of ntfy, webhooks and e-mail.
  *
  * Module: recorder/payload. Spec: spec/notification-targets.md. Titles and
  * messages quote devices, so no receiver may interpret any part of them.
@@ -201,17 +201,6 @@ static bool extract_topic(char *path, struct remote_server *server) {
     return true;
 }
 
-static bool is_web_page(const char *body) {
-    return body[strspn(body, " \r\n")] == '<';
-}
-
-static const char *check_ntfy_reply(const char *body) {
-    return is_web_page(body)
-               ? "the reply is a web page, such as a login form; check that "
-                 "the URL leads to ntfy"
-               : NULL;
-}
-
 /* The server decodes RFC 2047 in a title, even if it arrives as JSON. */
 static void write_ntfy_title(const char *title, struct json *json) {
     char encoded[2 * TITLE_SIZE] = "";
@@ -396,20 +385,6 @@ static void write_webhook(const struct remote_request *request,
     json_close(&json, '}');
 }
 
-/* ---- heartbeat ---------------------------------------------------------- */
-
-/* Healthchecks and Uptime Kuma can answer 200 for a check that they lack. */
-static const char *check_heartbeat_reply(const char *body) {
-    if (strstr(body, "OK (not found)") == body ||
-        strstr(body, "{\"ok\":false") == body) {
-        return "the service does not know this URL, or its check is paused; "
-               "copy the URL again";
-    }
-    return is_web_page(body) ? "the reply is a web page, such as a login form; "
-                               "check that the URL is the one for pings"
-                             : NULL;
-}
-
 /* ---- the table ---------------------------------------------------------- */
 
 #define EXPECTED_HTTP_URL                                                      \
@@ -435,16 +410,14 @@ const struct remote_type remote_types[REMOTE_KIND_COUNT] = {
                          "expected http[s]://HOST[:PORT]/TOPIC, with a topic "
                          "of up to 64 letters, digits, '-' and '_'",
                      .check_path = extract_topic,
-                     .write_payload = write_ntfy,
-                     .check_reply = check_ntfy_reply},
+                     .write_payload = write_ntfy},
     [REMOTE_WEBHOOK] = {.name = "webhook",
                         .schemes = http_schemes,
                         .expected_url = EXPECTED_HTTP_URL,
                         .write_payload = write_webhook},
     [REMOTE_HEARTBEAT] = {.name = "heartbeat",
                           .schemes = http_schemes,
-                          .expected_url = EXPECTED_HTTP_URL,
-                          .check_reply = check_heartbeat_reply},
+                          .expected_url = EXPECTED_HTTP_URL},
     [REMOTE_SMTP] = {
         .name = "email",
         .is_mail = true,

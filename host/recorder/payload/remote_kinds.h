@@ -63,8 +63,6 @@ struct remote_type {
     /* NULL: a GET request, which only a 2xx response confirms. */
     void (*write_payload)(const struct remote_request *request,
                           const struct notification *notification, FILE *out);
-    /* Optional: why a 2xx response confirms no delivery, or NULL. */
-    const char *(*check_reply)(const char *body);
 };
 
 extern const struct remote_type remote_types[REMOTE_KIND_COUNT];
