@@ -249,6 +249,52 @@ def the_site_can_have_any_name(node):
         assert done.returncode == 2 and text in done.stderr, done
 
 
+# ---- fairness ---------------------------------------------------------------
+
+BATTERY = "rule = battery: k:b < 20 priority 1"
+
+
+def low_batteries(count):
+    return [f"k,d=d{i} b=5" for i in range(count)]
+
+
+def a_full_queue_keeps_the_leak_and_names_its_losses(node):
+    with running(node, BATTERY, LEAK + " priority 5", targets="ntfy = URL/t") as site:
+        site.hook.status = 500
+        site.write("cellar leak=true")
+        site.write(*low_batteries(27000))
+        site.hook.status = 200
+        site.wait(10 * MINUTE, 5 * MINUTE)
+        (target,) = site.recorder.request("GET", "/api/status").json()[
+            "notifications"]["targets"]
+        text = "\n".join(each["message"] for each in site.posts)
+        assert "Rule: wet" in text and target["queued"] == 0, site.titles()
+        assert f"dropped: {target['dropped']} of the rule battery;" in text, text
+        assert f"{27000 - target['dropped']} alerts of the rule battery" in text, text
+
+
+def a_webhook_gets_the_leak_before_the_batteries(node):
+    with running(node, BATTERY, "rule = wet: k:leak = true",
+                 targets="webhook = URL/a") as site:
+        site.hook.status = 429
+        site.write(*low_batteries(40), "k leak=true")
+        site.hook.status = 200
+        site.wait(11 * MINUTE, HOUR)
+        rules = [each["rule"] for each in site.posts if each["stream"] == "k"]
+        assert len(rules) == 41 and "wet" in rules[:3], rules
+
+
+def a_shared_message_names_every_rule(node):
+    with running(node, BATTERY, WARM + " priority 1", LEAK, "notify-repeat = 1h",
+                 "series = * hold=1d", targets="ntfy = URL/topic") as site:
+        site.write(*low_batteries(100))
+        site.put(9, "a")
+        site.write("cellar leak=true")
+        site.wait(HOUR + MINUTE, 2 * HOUR)
+        expect([line.split()[-1] for line in site.posts[-1]["message"].split("\n")[1:5]],
+               ["[wet]", "[battery]", "[warm]", "[battery]"])
+
+
 # ---- flapping ---------------------------------------------------------------
 
 
@@ -403,6 +449,9 @@ CASES = [
     a_delayed_message_is_as_bad_as_the_facts,
     rules_for_every_device_replace_the_outage_of_a_stream,
     the_site_can_have_any_name,
+    a_full_queue_keeps_the_leak_and_names_its_losses,
+    a_webhook_gets_the_leak_before_the_batteries,
+    a_shared_message_names_every_rule,
     short_stays_in_a_slow_cycle_do_not_settle,
     a_loose_wire_is_summarised,
     a_flapping_alert_is_summarised_until_it_settles,

@@ -3,6 +3,7 @@
  *
  * Tests: host/recorder/notify, with two scripted targets and a set clock.
  */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,7 @@
 
 #include "notifier.h"
 #include "rows.h"
+#include "rule_report.h"
 #include "settings.h"
 #include "state_file.h"
 #include "wall_clock.h"
@@ -139,6 +141,17 @@ static struct alert_key key_of(const char *series) {
 static void raise_event(const char *kind, const char *series,
                         const char *text) {
     const struct hook_event event = {kind, text, .key = key_of(series)};
+
+    own.hook.queue(own.hook.queue_context, &event);
+}
+
+static void raise_rule(const char *rule, unsigned priority, const char *kind,
+                       unsigned device) {
+    const char *series = STATE_PATH("%s%u", rule, device);
+    const struct rule_report report = {
+        .rule = rule, .series = series, .targets = "all", .priority = priority};
+    const struct hook_event event = {kind, STATE_PATH("%s%c", series, kind[0]),
+                                     .key = key_of(series), .report = &report};
 
     own.hook.queue(own.hook.queue_context, &event);
 }
@@ -287,6 +300,103 @@ static void findings_never_displace_a_rule(void **state) {
     end();
 }
 
+static void priority_comes_first_and_equals_take_turns(void **state) {
+    (void)state;
+    for (unsigned must_restart = 0; must_restart < 2; must_restart++) {
+        begin(NULL);
+        own.type.running_max = 1;
+        raise_rule("low", 1, "firing", 0);
+        raise_rule("a", 0, "firing", 0);
+        raise_rule("a", 0, "recovered", 0);
+        raise_rule("a", 0, "firing", 1);
+        raise_rule("b", 4, "firing", 0);
+        raise_rule("b", 4, "firing", 1);
+        hook_pass(&own.hook, "incident", "x", "x");
+        hook_pass(&own.hook, "resolved", "x", "X");
+        hook_pass(&own.hook, "incident", "y", "y");
+        raise_rule("leak", 5, "firing", 0);
+        if (must_restart) {
+            stop();
+            start();
+        }
+        pass(0);
+        assert_string_equal(texts_of(&own.first),
+                            "leak0f a0f b0f x y a0r b1f X a1f low0f ");
+        end();
+    }
+}
+
+static void largest_rule_pays_for_a_full_queue(void **state) {
+    static const char *const kinds[] = {"firing", "recovered"};
+    static const char *const automatic[] = {"incident", "resolved"};
+    /* The last is a reminder. */
+    static const char *const kept[] = {" leak0f ", " leak0r ", " incident ",
+                                       " resolved ", " old0f "};
+
+    (void)state;
+    begin(NULL);
+    alert_store_raise(&own.hook.alerts, key_of("old0"), START_S, "warm");
+    raise_rule("old", 1, "firing", 0);
+    pass(0);
+    for (unsigned i = 0; i < 2; i++) {
+        raise_rule("leak", 1, kinds[i], 0);
+        hook_pass(&own.hook, automatic[i], "x", automatic[i]);
+        for (unsigned k = 0; k < NOTIFY_ENTRY_MAX + 100; k++) {
+            raise_rule("b", 5, kinds[i], k);
+        }
+    }
+    assert_int_equal(own.notifier.queue.count, NOTIFY_ENTRY_MAX);
+    pass(5 * HOUR_S);
+    for (size_t i = 0; i < sizeof kept / sizeof kept[0]; i++) {
+        assert_non_null(strstr(texts_of(&own.first), kept[i]));
+    }
+    assert_non_null(strstr(texts_of(&own.first),
+                           STATE_PATH("dropped: %" PRIu64 " of the rule b;",
+                                      own.notifier.overflow_count)));
+    end();
+}
+
+static void later_losses_get_a_second_report(void **state) {
+    (void)state;
+    begin("weak");
+    own.first.pause_s = 60;
+    for (unsigned i = 0; i < 2 * NOTIFY_TRANSIENT_MAX; i++) {
+        hook_pass(&own.hook, "anomaly", "k", "weak");
+        if (i == NOTIFY_TRANSIENT_MAX) {
+            pass(0);
+            assert_non_null(strstr(texts_of(&own.first), ": 1 of findings;"));
+        }
+    }
+    own.first.refused = NULL;
+    pass(120);
+    assert_true(own.notifier.overflow_count > 1);
+    assert_non_null(strstr(texts_of(&own.first),
+                           STATE_PATH("dropped: %" PRIu64 " of findings;",
+                                      own.notifier.overflow_count)));
+    end();
+}
+
+static void new_events_cause_no_look_at_waiting_entries(void **state) {
+    const struct notify_entry *first;
+
+    (void)state;
+    begin("");
+    raise_rule("a", 0, "firing", 0);
+    pass(0);
+    first = own.notifier.queue.first;
+    assert_int_equal(own.first.attempt_count, 1);
+    /* Only another look at it could notice this. */
+    own.notifier.queue.first->progress[0].is_extra = true;
+    own.first.hangs = true;
+    for (unsigned i = 1; i <= 50; i++) {
+        raise_rule("a", 0, "firing", i);
+        pass(0);
+    }
+    assert_int_equal(own.first.attempt_count, 1 + 50);
+    assert_int_equal(first->progress[0].attempts, 1);
+    end();
+}
+
 static void corrected_address_inherits_the_backlog(void **state) {
     (void)state;
     begin("");
@@ -421,6 +531,10 @@ int main(void) {
     ROWS_TEST(&rows, dead_target_is_probed_sparingly);
     ROWS_TEST(&rows, full_queue_keeps_the_latest_states);
     ROWS_TEST(&rows, findings_never_displace_a_rule);
+    ROWS_TEST(&rows, priority_comes_first_and_equals_take_turns);
+    ROWS_TEST(&rows, largest_rule_pays_for_a_full_queue);
+    ROWS_TEST(&rows, later_losses_get_a_second_report);
+    ROWS_TEST(&rows, new_events_cause_no_look_at_waiting_entries);
     ROWS_TEST(&rows, corrected_address_inherits_the_backlog);
     ROWS_TEST(&rows, reminders_last_as_long_as_the_alert);
     ROWS_TEST(&rows, rejected_state_waits_for_a_repair);

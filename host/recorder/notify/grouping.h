@@ -46,15 +46,12 @@ int64_t grouping_find_window_end(const struct notify_queue *queue,
 /* A message, with room for its parts. */
 struct grouped_notification {
     struct outgoing_notification outgoing;
-    const struct notify_entry *lead;
     struct notification_part parts[NOTIFICATION_PART_MAX];
 };
 
-/* Like notifier_target_send(), but also returns the end of a hold. */
-uint64_t grouping_send(struct notifier_target *target);
 /*
  * Whether the entry must not start a message now. If so, it may lower the
- * target's `held_ms`.
+ * target's `due_ms`.
  */
 bool grouping_holds(struct notifier_target *target, struct notify_entry *entry);
 /* Adds other entries to the attempt of `lead`, and words their message. */

@@ -300,13 +300,10 @@ static int absorb_earlier(struct notifier *notifier, struct notify_entry *entry,
                           size_t lane, bool must_print) {
     struct notify_progress *progress = &entry->progress[lane];
     struct qres_buffer *records = &notifier->file.records;
-    struct notify_entry *earlier = entry->earlier;
+    struct notify_entry *earlier = notify_entry_earlier(entry, lane);
     const unsigned bit = 1u << lane;
     uint64_t serial;
 
-    while (earlier != NULL && (earlier->waiting & bit) == 0) {
-        earlier = earlier->earlier;
-    }
     if (earlier == NULL || earlier->pacing.group == 0 ||
         (earlier->running & bit) != 0) {
         return must_print ? notify_print_tally(entry, lane, 0, records)
@@ -349,7 +346,8 @@ void grouping_fold(struct notifier_target *target) {
     struct notify_file *file = &notifier->file;
     int result = QRES_OK;
 
-    for (struct notify_entry *entry = notifier->queue.first; entry != NULL;
+    for (struct notify_entry *entry = notifier->queue.first;
+         entry != NULL && target->config.type->is_grouping;
          entry = entry->next) {
         if (entry->pacing.group != 0 &&
             ((entry->waiting & ~entry->running) >> target->lane & 1) != 0 &&

@@ -235,39 +235,11 @@ bool grouping_holds(struct notifier_target *target,
         return false;
     }
     held_ms = target->notifier->now_ms + (uint64_t)(due_ms - now_ms);
-    target->held_ms = held_ms < target->held_ms ? held_ms : target->held_ms;
+    target->due_ms = held_ms < target->due_ms ? held_ms : target->due_ms;
     return true;
 }
 
-uint64_t grouping_send(struct notifier_target *target) {
-    uint64_t due_ms;
-
-    target->held_ms = UINT64_MAX;
-    if (target->config.type->is_grouping) {
-        grouping_fold(target);
-    }
-    due_ms = notifier_target_send(target);
-    return due_ms < target->held_ms ? due_ms : target->held_ms;
-}
-
 /* ---- composing ---------------------------------------------------------- */
-
-static bool is_member(const struct notifier_target *target,
-                      const struct notify_entry *entry,
-                      const struct notify_entry *lead) {
-    return entry->progress[target->lane].lead == lead;
-}
-
-static bool is_first_waiting(const struct notifier_target *target,
-                             const struct notify_entry *entry) {
-    const struct notify_entry *earlier = entry->earlier;
-
-    while (earlier != NULL && (earlier->waiting >> target->lane & 1) == 0) {
-        earlier = earlier->earlier;
-    }
-    return earlier == NULL &&
-           ((entry->waiting & ~entry->running) >> target->lane & 1) != 0;
-}
 
 static size_t measure_json(const char *text) {
     size_t size = 0;
@@ -283,14 +255,27 @@ static size_t measure_part(const struct notification *own) {
            measure_json(own->series) + measure_json(own->rule);
 }
 
+/* An end that has absorbed a start which no flapping holds. */
+static bool is_missed(const struct notifier_target *target,
+                      const struct notify_entry *entry) {
+    const struct notify_progress *progress = &entry->progress[target->lane];
+
+    return entry->notification.is_end && !progress->is_interim &&
+           progress->tally.count != 0 &&
+           progress->tally.urgency != URGENCY_NONE;
+}
+
 static void enlist(const struct notifier_target *target,
                    struct notify_entry *entry, struct notify_entry *lead,
                    struct grouping_census *census) {
     struct notify_progress *progress = &entry->progress[target->lane];
+    struct notify_progress *leading = &lead->progress[target->lane];
 
-    progress->lead = lead;
-    progress->is_interim = is_flapping(target, entry);
-    entry->running |= 1u << target->lane;
+    if (entry != lead) {
+        progress->next_member = leading->next_member;
+        leading->next_member = entry;
+    }
+    notify_queue_set_running(entry, target->lane, true);
     census->count++;
     census->flapping_count += progress->is_interim;
     census->active_count += !progress->is_interim && !entry->is_single &&
@@ -302,54 +287,120 @@ static void enlist(const struct notifier_target *target,
     census->has_other_rules |= entry->pacing.group != lead->pacing.group;
     census->is_mixed |=
         census->has_other_rules ||
-        progress->is_interim != lead->progress[target->lane].is_interim ||
+        progress->is_interim != leading->is_interim ||
         (!progress->is_interim && entry->pacing.sort != lead->pacing.sort);
 }
 
-static void select_members(struct notifier_target *target,
-                           struct notify_entry *lead,
-                           struct grouping_census *census) {
-    struct notify_progress *own = &lead->progress[target->lane];
-    const uint64_t topic = find_topic(target, lead);
+static bool can_join(const struct notifier_target *target,
+                     struct notify_entry *entry, struct notify_entry *lead) {
+    if ((entry->running >> target->lane & 1) != 0 ||
+        notify_entry_earlier(entry, target->lane) != NULL ||
+        !can_share(target, lead) || !can_share(target, entry) ||
+        target_report_is_held(target, entry)) {
+        return false;
+    }
+    if (lead->progress[target->lane].funding != FUNDING_SHARED) {
+        return find_topic(target, entry) == find_topic(target, lead);
+    }
+    return find_topic(target, entry) != TOPIC_NONE &&
+           find_sharing_time(target, entry) <= time_of_day_ms(target);
+}
+
+/* The members that a message describes, in the order of its parts. */
+struct roster {
+    struct roster_place {
+        struct notify_entry *entry;
+        uint64_t rank;
+    } places[NOTIFICATION_PART_MAX];
+    size_t count;
+};
+
+/*
+ * Bad news comes first, by priority and then in turns, so that no rule pushes
+ * another out of the list. `turns` counts the flow's active, missed and ended.
+ */
+static struct roster_place rank_member(const struct notifier_target *target,
+                                       struct notify_entry *entry,
+                                       uint64_t turns[3]) {
+    const unsigned state = !entry->notification.is_end ? 0
+                           : is_missed(target, entry)  ? 1
+                                                       : 2;
+    const uint64_t level = (state == 2 ? 16u : 8u) - entry->flow->priority;
+
+    return (struct roster_place){entry,
+                                 level << 48 | turns[state]++ << 2 | state};
+}
+
+/* Keeps the first `count_max` places. */
+static void add_place(struct roster *roster, struct roster_place place,
+                      size_t count_max) {
+    size_t i = roster->count;
+
+    for (; i != 0 && roster->places[i - 1].rank > place.rank; i--) {
+        roster->places[i] = roster->places[i - 1];
+    }
+    roster->places[i] = place;
+    roster->count += roster->count < count_max;
+}
+
+/* A webhook receives every part, so those that do not fit go on waiting. */
+static void enlist_parts(const struct notifier_target *target,
+                         struct notify_entry *lead, struct roster *roster,
+                         struct grouping_census *census) {
     size_t size = measure_part(&lead->notification);
 
-    enlist(target, lead, lead, census);
-    own->funding = find_funding(target, lead, target->running - 1);
-    own->is_continued = false;
-    for (struct notify_entry *entry = target->notifier->queue.first;
-         entry != NULL && can_share(target, lead); entry = entry->next) {
-        if (!is_first_waiting(target, entry) || !can_share(target, entry) ||
-            target_report_is_held(target, entry) ||
-            (own->funding == FUNDING_SHARED
-                 ? find_topic(target, entry) == TOPIC_NONE ||
-                       find_sharing_time(target, entry) > time_of_day_ms(target)
-                 : find_topic(target, entry) != topic)) {
-            continue;
-        }
-        size += measure_part(&entry->notification);
-        if (target->config.type->lists_parts &&
-            size > NOTIFICATION_PARTS_SIZE) {
-            own->is_continued = true;
-            entry->progress[target->lane].tally.window_ms = 0;
+    for (size_t i = 0; i < roster->count; i++) {
+        size += measure_part(&roster->places[i].entry->notification);
+        if (size > NOTIFICATION_PARTS_SIZE) {
+            lead->progress[target->lane].is_continued = true;
+            roster->count = i;
         } else {
-            enlist(target, entry, lead, census);
+            enlist(target, roster->places[i].entry, lead, census);
         }
     }
 }
 
-/* An end that has absorbed a start which no flapping holds. */
-static bool is_missed(const struct notifier_target *target,
-                      const struct notify_entry *entry) {
-    const struct notify_progress *progress = &entry->progress[target->lane];
+static void select_members(struct notifier_target *target,
+                           struct notify_entry *lead, struct roster *roster,
+                           struct grouping_census *census) {
+    const struct notify_queue *queue = &target->notifier->queue;
+    const size_t lane = target->lane;
+    struct roster_place leading = {.entry = lead};
 
-    return entry->notification.is_end && !progress->is_interim &&
-           progress->tally.count != 0 &&
-           progress->tally.urgency != URGENCY_NONE;
+    lead->progress[lane].is_interim = is_flapping(target, lead);
+    enlist(target, lead, lead, census);
+    lead->progress[lane].funding =
+        find_funding(target, lead, target->running - 1);
+    lead->progress[lane].is_continued = false;
+    for (size_t i = 0; i < queue->flows.count; i++) {
+        uint64_t turns[3] = {0};
+
+        for (struct notify_entry *entry =
+                 queue->flows.items[i]->shares[lane].waiting.first;
+             entry != NULL; entry = entry->progress[lane].link.next) {
+            if (entry == lead) {
+                leading = rank_member(target, lead, turns);
+            } else if (can_join(target, entry, lead)) {
+                entry->progress[lane].is_interim = is_flapping(target, entry);
+                add_place(roster, rank_member(target, entry, turns),
+                          NOTIFICATION_PART_MAX - 1);
+                if (target->config.type->lists_parts) {
+                    entry->progress[lane].tally.window_ms = 0;
+                } else {
+                    enlist(target, entry, lead, census);
+                }
+            }
+        }
+    }
+    if (target->config.type->lists_parts) {
+        enlist_parts(target, lead, roster, census);
+    }
+    add_place(roster, leading, NOTIFICATION_PART_MAX);
 }
 
 /* Sets `present` to the entry's texts, with the present value of a rule. */
 static struct notification_part
-describe_member(const struct notifier_target *target,
+describe_member(struct notifier_target *target,
                 const struct notify_entry *entry,
                 struct outgoing_notification *present) {
     const struct notify_progress *progress = &entry->progress[target->lane];
@@ -374,8 +425,7 @@ describe_member(const struct notifier_target *target,
     const bool is_outdated =
         time_of_day_ms(target) - own->time_ms > OUTDATED_MS;
 
-    notifier_describe(target->notifier, entry, !is_news || is_outdated,
-                      present);
+    notifier_describe(target, entry, !is_news || is_outdated, present);
     if (is_update) {
         present->notification.title = own->title;
     }
@@ -403,22 +453,25 @@ static unsigned rate_priority(const struct notification *own, bool is_over) {
 }
 
 /* The same members in the same states give the same identifier. */
-static void merge_member(struct notification *message,
-                         const struct notification *own,
-                         const struct notification_part *part) {
-    const bool is_over = own->is_end && !part->is_flapping;
-    const bool is_relief = is_over && !part->is_missed;
+static void merge_member(const struct notifier_target *target,
+                         const struct notify_entry *entry,
+                         struct notification *message) {
+    const struct notify_progress *progress = &entry->progress[target->lane];
+    const struct notification *own = &entry->notification;
+    const bool is_over = own->is_end && !progress->is_interim;
+    const bool is_relief = is_over && !is_missed(target, entry);
     const unsigned priority = rate_priority(own, is_relief);
 
     if (priority > rate_priority(message, notification_is_relief(message))) {
         message->priority = is_relief ? priority : own->priority;
     }
-    message->has_missed |= part->is_missed;
-    message->id =
-        alert_hash(message->id + part->id, "") + own->id + part->is_flapping;
+    message->has_missed |= is_over && !is_relief;
+    message->id +=
+        alert_hash(progress->tally.id + progress->is_interim, "") + own->id;
     message->is_end &= is_over;
     message->class = own->class < message->class ? own->class : message->class;
-    if (own->repeat == 0 || part->excursion_count != 0 || part->is_flapping) {
+    if (own->repeat == 0 || progress->tally.count != 0 ||
+        progress->is_interim) {
         message->repeat = 0;
     }
     if (own->alert_id != message->alert_id) {
@@ -436,47 +489,6 @@ static void merge_member(struct notification *message,
     }
 }
 
-/* The order of the parts of a message. */
-enum member_rank { RANK_ACTIVE, RANK_MISSED, RANK_ENDED };
-
-static enum member_rank rank_member(const struct notifier_target *target,
-                                    const struct notify_entry *entry) {
-    return !entry->notification.is_end ? RANK_ACTIVE
-           : is_missed(target, entry)  ? RANK_MISSED
-                                       : RANK_ENDED;
-}
-
-static void list_members(const struct notifier_target *target,
-                         const struct grouping_census *census,
-                         enum member_rank rank, struct grouping_list *list,
-                         struct grouped_notification *out) {
-    struct notification *message = &out->outgoing.notification;
-
-    for (const struct notify_entry *entry = target->notifier->queue.first;
-         entry != NULL; entry = entry->next) {
-        const struct notify_progress *progress = &entry->progress[target->lane];
-        struct notification_part part = {.id = progress->tally.id,
-                                         .is_flapping = progress->is_interim,
-                                         .is_missed = is_missed(target, entry)};
-        struct outgoing_notification present;
-
-        if (!is_member(target, entry, out->lead) ||
-            rank_member(target, entry) != rank) {
-            continue;
-        }
-        if (message->part_count == 0) {
-            (void)describe_member(target, entry, &out->outgoing);
-            message->parts = out->parts;
-        }
-        if (message->part_count < NOTIFICATION_PART_MAX) {
-            part = describe_member(target, entry, &present);
-            out->parts[message->part_count++] = part;
-            grouping_list_add(list, census, &present.notification, &part);
-        }
-        merge_member(message, &entry->notification, &part);
-    }
-}
-
 static bool are_peers(const struct notify_entry *a,
                       const struct notify_entry *b) {
     const char *rule = a->notification.rule;
@@ -486,34 +498,21 @@ static bool are_peers(const struct notify_entry *a,
                : a->pacing.group != 0 && a->pacing.group == b->pacing.group;
 }
 
-/* Lists the alerts that stay active in the rules and groups with an end. */
+/* Lists the alerts that stay active in the rules and groups of the ends. */
 static void list_others(const struct notifier_target *target,
-                        const struct notify_entry *lead,
-                        struct grouping_list *list) {
-    const struct notify_entry *first = target->notifier->queue.first;
-    const struct notify_entry *ends[NOTIFICATION_PART_MAX];
-    size_t count = 0;
-
-    for (const struct notify_entry *entry = first;
-         entry != NULL && count < NOTIFICATION_PART_MAX; entry = entry->next) {
-        if (is_member(target, entry, lead) && entry->notification.is_end &&
-            (count == 0 || !are_peers(entry, ends[count - 1]))) {
-            ends[count++] = entry;
-        }
-    }
-    for (const struct notify_entry *entry = first; entry != NULL && count != 0;
-         entry = entry->next) {
+                        const struct roster *ends, struct grouping_list *list) {
+    for (const struct notify_entry *entry = target->notifier->queue.first;
+         entry != NULL; entry = entry->next) {
         size_t i = 0;
 
         if (entry->later != NULL || entry->notification.is_end ||
-            entry->is_single || (entry->audience >> target->lane & 1) == 0 ||
-            is_member(target, entry, lead)) {
+            entry->is_single || (entry->audience >> target->lane & 1) == 0) {
             continue;
         }
-        while (i < count && !are_peers(entry, ends[i])) {
+        while (i < ends->count && !are_peers(entry, ends->places[i].entry)) {
             i++;
         }
-        if (i < count) {
+        if (i < ends->count) {
             grouping_list_other(list, &entry->notification);
         }
     }
@@ -525,18 +524,34 @@ void grouping_prepare(struct notifier_target *target, struct notify_entry *lead,
     struct message_address *address = &out->outgoing.address;
     struct grouping_census census = {0};
     struct grouping_list list = {0};
+    struct roster roster = {0};
 
     if (!target->config.type->is_grouping) {
-        notifier_prepare(target->notifier, lead, &out->outgoing);
+        notifier_describe(target, lead, lead->notification.repeat != 0,
+                          &out->outgoing);
+        message_address(target->notifier->queue.settings, message, address);
         return;
     }
-    select_members(target, lead, &census);
-    out->lead = lead;
-    message->part_count = 0;
-    list_others(target, lead, &list);
-    list_members(target, &census, RANK_ACTIVE, &list, out);
-    list_members(target, &census, RANK_MISSED, &list, out);
-    list_members(target, &census, RANK_ENDED, &list, out);
+    select_members(target, lead, &roster, &census);
+    (void)describe_member(target, roster.places[0].entry, &out->outgoing);
+    message->id = 0;
+    message->parts = out->parts;
+    message->part_count = roster.count;
+    for (const struct notify_entry *entry = lead; entry != NULL;
+         entry = entry->progress[target->lane].next_member) {
+        merge_member(target, entry, message);
+    }
+    if (message->is_end) {
+        list_others(target, &roster, &list);
+    }
+    for (size_t i = 0; i < roster.count; i++) {
+        struct outgoing_notification present;
+
+        out->parts[i] =
+            describe_member(target, roster.places[i].entry, &present);
+        grouping_list_add(&list, &census, &present.notification,
+                          &out->parts[i]);
+    }
     if (census.count > 1) {
         grouping_word_many(&list, &census, &out->outgoing);
     } else if (!grouping_word_one(&target->notifier->hook->names,
@@ -545,7 +560,7 @@ void grouping_prepare(struct notifier_target *target, struct notify_entry *lead,
                                   out->parts, &out->outgoing)) {
         message->id = lead->notification.id;
     }
-    if (list.other_count != 0 && message->is_end) {
+    if (list.other_count != 0) {
         grouping_word_others(&list, &out->outgoing);
     }
     if (lead->progress[target->lane].funding == FUNDING_SHARED &&
@@ -574,6 +589,7 @@ static bool confirm_member(struct notifier_target *target,
         return false;
     }
     *progress = (struct notify_progress){
+        .link = progress->link,
         .tally = {.id = alert_hash(progress->tally.id, "summary"),
                   .opened_ms = time_of_day_ms(target),
                   .first_ms = entry->notification.time_ms}};
@@ -592,15 +608,12 @@ bool grouping_settle(struct notifier_target *target, struct notify_entry *lead,
     if (!target->config.type->is_grouping) {
         return false;
     }
-    lead->progress[target->lane].lead = NULL;
-    for (struct notify_entry *entry = target->notifier->queue.first, *next;
-         entry != NULL; entry = next) {
-        next = entry->next;
-        if (!is_member(target, entry, lead)) {
-            continue;
-        }
-        entry->progress[target->lane].lead = NULL;
-        entry->running &= ~bit;
+    lead->progress[target->lane].next_member = NULL;
+    for (struct notify_entry *entry = own.next_member, *next; entry != NULL;
+         entry = next) {
+        next = entry->progress[target->lane].next_member;
+        entry->progress[target->lane].next_member = NULL;
+        notify_queue_set_running(entry, target->lane, false);
         if (is_delivered && !confirm_member(target, entry, &reminded_ms)) {
             notifier_set_waiting(target->notifier, entry,
                                  entry->waiting & ~bit);

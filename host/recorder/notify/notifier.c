@@ -5,6 +5,7 @@
  */
 #include "notifier.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -18,6 +19,7 @@
 #define REVIEW_INTERVAL_MS 10000
 #define WAIT_MIN_MS        10
 #define WATCH_MS           1000 /* for running attempts and a failing disk */
+#define NAMED_SIZE_MAX     (HOOK_TEXT_SIZE - 100) /* of the list of losses */
 #define STOP_PATIENCE_MS   5000
 #define RELOAD_PATIENCE_MS 1000 /* nothing is recorded meanwhile */
 
@@ -129,25 +131,70 @@ static void queue_notification(struct notifier *notifier,
     }
 }
 
+/* ---- overflow ----------------------------------------------------------- */
+
+/* The counts still grow while the report waits, so each attempt words them. */
+static void word_overflow(const struct notifier_target *target, bool has_counts,
+                          char text[HOOK_TEXT_SIZE]) {
+    const struct notify_queue *queue = &target->notifier->queue;
+    const char *separator = ": ";
+    int size = snprintf(text, HOOK_TEXT_SIZE,
+                        "too many notifications were waiting for %s, so some "
+                        "were dropped",
+                        target->name);
+    size_t unnamed_count = 0;
+
+    for (size_t i = 0; i < queue->flows.count; i++) {
+        const struct notify_flow *flow = queue->flows.items[i];
+        const uint64_t count = flow->shares[target->lane].dropped_count;
+
+        if (count != 0 && (size_t)size + strlen(flow->name) > NAMED_SIZE_MAX) {
+            unnamed_count += count;
+        } else if (count != 0) {
+            size += sprintf(text + size, "%s%s%.0" PRIu64 " of %s", separator,
+                            has_counts ? "" : "those", has_counts ? count : 0,
+                            flow->name);
+            separator = ", ";
+        }
+    }
+    (void)sprintf(text + size, "%s%.0zu%s; the dashboard lists the alerts",
+                  unnamed_count != 0 ? separator : "", unnamed_count,
+                  unnamed_count != 0 ? " others" : "");
+}
+
 static void report_overflow(struct notifier_target *target) {
     char text[HOOK_TEXT_SIZE];
     const struct hook_event event = {"overflow", text,
                                      .key.stream = "notifications",
                                      .target = target->name};
 
-    (void)snprintf(text, sizeof text,
-                   "too many notifications were waiting for %s, so older ones "
-                   "were dropped; the dashboard lists the alerts",
-                   target->name);
+    word_overflow(target, target->has_overflowed, text);
     news("%s: %s", event.key.stream, text);
     target->has_overflowed = true;
     queue_notification(target->notifier, &event, 1u << target->lane);
+}
+
+/* After the backlog, a second report has the losses that the first lacked. */
+static void end_overflow(struct notifier_target *target) {
+    const struct notify_queue *queue = &target->notifier->queue;
+
+    if (!target->has_overflowed || notifier_lane(target)->waiting_count != 0) {
+        return;
+    }
+    if (target->has_untold_losses) {
+        report_overflow(target);
+    }
+    target->has_overflowed = target->has_untold_losses = false;
+    for (size_t i = 0; i < queue->flows.count; i++) {
+        queue->flows.items[i]->shares[target->lane].dropped_count = 0;
+    }
 }
 
 static void drop_excess(struct notifier *notifier) {
     struct notify_entry *entry;
 
     while ((entry = notify_queue_find_excess(&notifier->queue)) != NULL) {
+        struct notify_flow *flow = entry->flow;
         unsigned losers = entry->waiting;
 
         if (losers == 0) {
@@ -159,13 +206,20 @@ static void drop_excess(struct notifier *notifier) {
         for (size_t i = 0; i < notifier->target_count; i++) {
             struct notifier_target *target = &notifier->targets[i];
 
-            target->dropped_count += losers >> i & 1;
-            if ((losers >> i & 1) != 0 && !target->has_overflowed) {
+            if ((losers >> i & 1) == 0) {
+                continue;
+            }
+            target->dropped_count++;
+            target->has_untold_losses = true;
+            flow->shares[i].dropped_count++;
+            if (!target->has_overflowed) {
                 report_overflow(target);
             }
         }
     }
 }
+
+/* ---- events ------------------------------------------------------------- */
 
 static void on_hook_event(void *context, const struct hook_event *event) {
     struct notifier *notifier = context;
@@ -190,7 +244,7 @@ static void on_hook_event(void *context, const struct hook_event *event) {
     }
     queue_notification(notifier, event, targets);
     drop_excess(notifier);
-    notifier_wake(notifier);
+    notifier_schedule(notifier);
 }
 
 static void on_queue_unsynced(void *context) {
@@ -270,25 +324,24 @@ static void update_reminder(void *context, struct alert *alert) {
     }
 }
 
-void notifier_describe(struct notifier *notifier,
+void notifier_describe(struct notifier_target *target,
                        const struct notify_entry *entry, bool must_refresh,
                        struct outgoing_notification *out) {
-    struct reminder_search search = {notifier, out};
+    struct hook *hook = target->notifier->hook;
+    struct reminder_search search = {target->notifier, out};
 
     out->notification = entry->notification;
     out->worst = (struct notify_worst){0};
-    if (must_refresh && !entry->notification.is_end) {
-        alert_list_visit_active(&notifier->hook->alerts.list, update_reminder,
-                                &search);
+    if (target->has_overflowed &&
+        strcmp(entry->notification.kind, "overflow") == 0) {
+        word_overflow(target, true, out->text);
+        target->has_untold_losses = false;
+        out->notification.text = out->text;
+        message_compose(&hook->names, &(struct hook_event){0},
+                        &out->notification, &out->texts);
+    } else if (must_refresh && !entry->notification.is_end) {
+        alert_list_visit_active(&hook->alerts.list, update_reminder, &search);
     }
-}
-
-void notifier_prepare(struct notifier *notifier,
-                      const struct notify_entry *entry,
-                      struct outgoing_notification *out) {
-    notifier_describe(notifier, entry, entry->notification.repeat != 0, out);
-    message_address(notifier->queue.settings, &out->notification,
-                    &out->address);
 }
 
 /* The targets of an active alert now, because its rule may have been edited. */
@@ -302,7 +355,7 @@ static unsigned route_alert(struct notifier *notifier,
     if (alert->key.kind == ALERT_RULE && hook->rules != NULL &&
         hook->report_rule(hook->rules, &alert->key, &report)) {
         notify_route_describe(&notifier->queue, &report, &present);
-        entry->notification.priority = present.priority;
+        notify_queue_set_priority(&notifier->queue, entry, present.priority);
     }
     return notify_route_select(&notifier->queue, &present);
 }
@@ -503,11 +556,22 @@ static bool is_delivering(const struct notifier *notifier) {
            notifier->phase == NOTIFIER_STOPPING;
 }
 
-void notifier_wake(struct notifier *notifier) {
+void notifier_schedule(struct notifier *notifier) {
     if (is_delivering(notifier)) {
         uv_ref((uv_handle_t *)&notifier->timer);
         (void)uv_timer_start(&notifier->timer, on_notifier_timer, 0, 0);
     }
+}
+
+static void reconsider_entries(struct notifier *notifier) {
+    for (size_t i = 0; i < notifier->target_count; i++) {
+        notifier->targets[i].due_ms = 0;
+    }
+}
+
+void notifier_wake(struct notifier *notifier) {
+    reconsider_entries(notifier);
+    notifier_schedule(notifier);
 }
 
 /* A step forward only brings the next retry forward. */
@@ -516,6 +580,8 @@ static void advance_clock(struct notifier *notifier) {
 
     if (wall_ms > notifier->wall_ms) {
         notifier->now_ms += wall_ms - notifier->wall_ms;
+    } else if (wall_ms < notifier->wall_ms) {
+        reconsider_entries(notifier);
     }
     notifier->wall_ms = wall_ms;
 }
@@ -523,7 +589,7 @@ static void advance_clock(struct notifier *notifier) {
 void notifier_tick(struct notifier *notifier) {
     advance_clock(notifier);
     if (notifier->now_ms >= notifier->due_ms) {
-        notifier_wake(notifier);
+        notifier_schedule(notifier);
     }
 }
 
@@ -571,12 +637,14 @@ static void on_notifier_timer(uv_timer_t *timer) {
     if (!is_stopping && notifier->now_ms >= notifier->review_ms) {
         notifier->review_ms = notifier->now_ms + REVIEW_INTERVAL_MS;
         review_alerts(notifier);
+        reconsider_entries(notifier);
     }
     if (!is_stopping && notifier->repeat_s != 0 && notifier->queue.count != 0) {
         due_ms = notifier->review_ms;
     }
     for (size_t i = 0; i < notifier->target_count; i++) {
         notifier_target_settle(&notifier->targets[i]);
+        end_overflow(&notifier->targets[i]);
     }
     for (size_t i = 0; i < notifier->target_count; i++) {
         uint64_t next_ms = target_report_review(&notifier->targets[i]);
@@ -585,7 +653,7 @@ static void on_notifier_timer(uv_timer_t *timer) {
     }
     for (size_t i = 0; i < notifier->target_count; i++) {
         if (!notifier->is_reloading || file->is_stale) {
-            uint64_t next_ms = grouping_send(&notifier->targets[i]);
+            uint64_t next_ms = notifier_target_send(&notifier->targets[i]);
 
             due_ms = next_ms < due_ms ? next_ms : due_ms;
         }
@@ -754,6 +822,7 @@ void notifier_stop(struct notifier *notifier, bool is_reloading) {
         monotonic_ms() + (is_reloading ? RELOAD_PATIENCE_MS : STOP_PATIENCE_MS);
     /* At once, because the connection to the broker is about to close. */
     (void)uv_timer_stop(&notifier->timer);
+    reconsider_entries(notifier);
     on_notifier_timer(&notifier->timer);
 }
 

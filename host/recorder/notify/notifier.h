@@ -34,12 +34,14 @@ struct notifier_target {
     bool has_failed;     /* its last attempt has */
     bool is_unconfirmed; /* a delivery since its last success was */
     bool has_overflowed; /* since it last had nothing waiting */
+    bool has_untold_losses;
     /* Each has a bit for the starts, and one for the ends, of each class. */
     unsigned accepted_sorts;
     unsigned abandoned_sorts;
     uint64_t resume_ms;   /* of all attempts, after it has asked for a pause */
     uint64_t probe_ms;    /* the earliest next retry while it fails */
-    uint64_t held_ms;     /* when grouping next releases an entry */
+    uint64_t due_ms;      /* when its waiting entries are examined again */
+    uint64_t turn;        /* counts its attempts */
     uint64_t progress_ms; /* monotonic: when it was last idle or successful */
     uint64_t
         failed_ms; /* its last failure since a success or the start; or 0 */
@@ -138,14 +140,12 @@ struct outgoing_notification {
 };
 
 /* Copies the notification. An active rule can get its present value. */
-void notifier_describe(struct notifier *notifier,
+void notifier_describe(struct notifier_target *target,
                        const struct notify_entry *entry, bool must_refresh,
                        struct outgoing_notification *out);
-/* What to send for an entry. The reminder of a rule gets the present value. */
-void notifier_prepare(struct notifier *notifier,
-                      const struct notify_entry *entry,
-                      struct outgoing_notification *out);
-/* Serves the targets in the next turn of the loop. */
+/* Serves new entries and finished attempts in the next turn of the loop. */
+void notifier_schedule(struct notifier *notifier);
+/* The same for all entries, after any other change. */
 void notifier_wake(struct notifier *notifier);
 /* Changes and saves the targets that await an entry, which may free it. */
 void notifier_set_waiting(struct notifier *notifier, struct notify_entry *entry,
@@ -155,7 +155,7 @@ void notifier_set_waiting(struct notifier *notifier, struct notify_entry *entry,
 
 /* Applies the outcomes of finished attempts, and ends those that hang. */
 void notifier_target_settle(struct notifier_target *target);
-/* Starts the due attempts. Returns the time of the next, or UINT64_MAX. */
+/* Starts the due attempts. Returns when to call it again, or UINT64_MAX. */
 uint64_t notifier_target_send(struct notifier_target *target);
 /* The target may be back: tries the entry that holds up a new one at once. */
 void notifier_target_expedite(struct notifier_target *target,

@@ -52,17 +52,6 @@ static const char *find_obstacle(const struct notifier_target *target) {
                : NULL;
 }
 
-/* The nearest earlier entry of the subject that the target awaits, or NULL. */
-static struct notify_entry *find_earlier(const struct notifier_target *target,
-                                         const struct notify_entry *entry) {
-    struct notify_entry *earlier = entry->earlier;
-
-    while (earlier != NULL && !is_among(target, earlier->waiting)) {
-        earlier = earlier->earlier;
-    }
-    return earlier;
-}
-
 /* ---- outcomes ----------------------------------------------------------- */
 
 void notifier_target_save(const struct notifier_target *target) {
@@ -151,7 +140,6 @@ static void finish_entry(struct notifier_target *target,
                          struct notify_entry *entry) {
     notifier_set_waiting(target->notifier, entry,
                          entry->waiting & ~(1u << target->lane));
-    target->has_overflowed &= notifier_lane(target)->waiting_count != 0;
 }
 
 static unsigned sort_of(const struct notify_entry *entry) {
@@ -192,7 +180,7 @@ static void settle_success(struct notifier_target *target,
     target->delivered_s = wall_clock_s();
     target->progress_ms = monotonic_ms();
     notifier_target_recover(target);
-    while ((earlier = find_earlier(target, entry)) != NULL &&
+    while ((earlier = notify_entry_earlier(entry, target->lane)) != NULL &&
            !is_among(target, earlier->running)) {
         give_up(target, earlier, "a later one of its alert has arrived");
     }
@@ -356,7 +344,8 @@ void notifier_target_settle(struct notifier_target *target) {
         }
         *link = attempt->next;
         target->running--;
-        attempt->entry->running &= ~(1u << target->lane);
+        target->due_ms = 0;
+        notify_queue_set_running(attempt->entry, target->lane, false);
         if (attempt->outcome == DELIVERY_DONE) {
             settle_success(target, attempt->entry);
         } else if (attempt->outcome == DELIVERY_UNCONFIRMED) {
@@ -380,7 +369,7 @@ static void on_attempt_done(struct notify_delivery *delivery,
     attempt->outcome = outcome;
     (void)snprintf(attempt->reason, sizeof attempt->reason, "%s",
                    reason != NULL && reason[0] != '\0' ? reason : "failed");
-    notifier_wake(attempt->target->notifier);
+    notifier_schedule(attempt->target->notifier);
 }
 
 static void start_attempt(struct notifier_target *target,
@@ -393,6 +382,7 @@ static void start_attempt(struct notifier_target *target,
 
     if (attempt == NULL) {
         note_problem(target, "out of memory");
+        entry->flow->shares[target->lane].cursor = progress->link.next;
         return;
     }
     *attempt = (struct notify_attempt){{.attempt = progress->attempts + 1,
@@ -409,7 +399,8 @@ static void start_attempt(struct notifier_target *target,
     if (target->running++ == 0 && !target->has_failed) {
         target->progress_ms = attempt->start_ms;
     }
-    entry->running |= 1u << target->lane;
+    notify_queue_set_running(entry, target->lane, true);
+    entry->flow->shares[target->lane].turn = ++target->turn;
     if (type->attempt_max != 0 && progress->process != 0 &&
         ++progress->strikes >= type->attempt_max) {
         on_attempt_done(&attempt->delivery, DELIVERY_FAILED,
@@ -429,7 +420,7 @@ static void expedite_once(struct notifier_target *target,
                           struct notify_entry *entry) {
     struct notify_entry *earlier;
 
-    while ((earlier = find_earlier(target, entry)) != NULL) {
+    while ((earlier = notify_entry_earlier(entry, target->lane)) != NULL) {
         entry = earlier;
     }
     if (is_among(target, entry->waiting & ~entry->running) &&
@@ -437,6 +428,7 @@ static void expedite_once(struct notifier_target *target,
          backoff_is_down(target)) &&
         backoff_take_extra(target)) {
         entry->progress[target->lane].is_extra = true;
+        target->due_ms = 0;
     }
 }
 
@@ -449,11 +441,13 @@ void notifier_target_expedite(struct notifier_target *target,
         return;
     }
     while (target->failed_count != 0 &&
-           (entry = find_earlier(target, entry)) != NULL) {
+           (entry = notify_entry_earlier(entry, target->lane)) != NULL) {
         struct notify_progress *progress = &entry->progress[target->lane];
 
-        progress->is_extra |=
-            progress->due_ms != 0 && !is_among(target, entry->running);
+        if (progress->due_ms != 0 && !is_among(target, entry->running)) {
+            progress->is_extra = true;
+            target->due_ms = 0;
+        }
     }
 }
 
@@ -465,7 +459,7 @@ static bool is_next_in_order(const struct notifier_target *target,
         target_report_is_held(target, entry)) {
         return false;
     }
-    earlier = find_earlier(target, entry);
+    earlier = notify_entry_earlier(entry, target->lane);
     return earlier == NULL || (target->config.type->keeps_order &&
                                is_among(target, earlier->running));
 }
@@ -492,33 +486,76 @@ static bool is_due(const struct notifier_target *target,
              is_doomed(target, entry)));
 }
 
-/*
- * Starts the due entries of some classes, oldest first. Sets `retry` to the one
- * that is due soonest among the rest.
- */
-static void send_classes(struct notifier_target *target, unsigned classes,
-                         unsigned running_max, struct notify_entry **retry) {
-    for (struct notify_entry *entry = target->notifier->queue.first;
-         entry != NULL && target->running < running_max; entry = entry->next) {
-        uint64_t due_ms = entry->progress[target->lane].due_ms;
-
-        if ((classes >> entry->notification.class & 1) == 0 ||
-            !is_next_in_order(target, entry) || grouping_holds(target, entry)) {
-            continue;
-        }
-        if (is_due(target, entry) && !backoff_awaits_login(target)) {
-            start_attempt(target, entry);
-        } else if (*retry == NULL ||
-                   due_ms < (*retry)->progress[target->lane].due_ms) {
-            *retry = entry;
-        }
+/* Among equal priorities, the flow whose last attempt is longest ago. */
+static bool has_precedence(const struct notify_flow *a,
+                           const struct notify_flow *b, size_t lane) {
+    if (a->priority != b->priority) {
+        return a->priority > b->priority;
     }
+    return a->shares[lane].turn != b->shares[lane].turn
+               ? a->shares[lane].turn < b->shares[lane].turn
+               : a->class < b->class;
 }
 
-uint64_t notifier_target_send(struct notifier_target *target) {
-    unsigned running_max = target->config.type->running_max;
+/*
+ * Advances the cursor of a flow to its first due entry. Sets `retry` to the one
+ * that is due soonest among those that wait for a retry.
+ */
+static struct notify_entry *advance_flow(struct notifier_target *target,
+                                         struct notify_flow *flow,
+                                         struct notify_entry **retry) {
+    const size_t lane = target->lane;
+    struct notify_entry **cursor = &flow->shares[lane].cursor;
+
+    for (; *cursor != NULL; *cursor = (*cursor)->progress[lane].link.next) {
+        const uint64_t due_ms = (*cursor)->progress[lane].due_ms;
+
+        if (!is_next_in_order(target, *cursor) ||
+            grouping_holds(target, *cursor)) {
+            continue;
+        }
+        if (is_due(target, *cursor)) {
+            break;
+        }
+        if (*retry == NULL || due_ms < (*retry)->progress[lane].due_ms ||
+            (due_ms == (*retry)->progress[lane].due_ms &&
+             has_precedence(flow, (*retry)->flow, lane))) {
+            *retry = *cursor;
+        }
+    }
+    return *cursor;
+}
+
+/* Notices and findings leave half of the attempts to alerts. */
+static struct notify_entry *find_next(struct notifier_target *target,
+                                      struct notify_entry **retry) {
+    const struct notify_queue *queue = &target->notifier->queue;
+    const bool is_crowded =
+        2 * target->running >= target->config.type->running_max;
+    struct notify_entry *next = NULL;
+
+    for (size_t i = 0; i < queue->flows.count; i++) {
+        struct notify_flow *flow = queue->flows.items[i];
+
+        if ((flow->priority != 0 || !is_crowded) &&
+            (next == NULL || has_precedence(flow, next->flow, target->lane)) &&
+            advance_flow(target, flow, retry) != NULL) {
+            next = flow->shares[target->lane].cursor;
+        }
+    }
+    return next;
+}
+
+static bool has_room(const struct notifier_target *target) {
+    return target->running < target->config.type->running_max &&
+           !backoff_awaits_login(target);
+}
+
+/* Returns the time of the next retry among the entries that it has examined. */
+static uint64_t start_attempts(struct notifier_target *target) {
     bool backs_off = target->config.type->backs_off;
     struct notify_entry *retry = NULL;
+    struct notify_entry *next;
     uint64_t now_ms = target->notifier->now_ms;
     uint64_t due_ms;
 
@@ -528,12 +565,11 @@ uint64_t notifier_target_send(struct notifier_target *target) {
     if (now_ms < target->resume_ms) {
         return target->resume_ms;
     }
-    send_classes(target, 1u << NOTIFY_RULE, running_max, &retry);
-    send_classes(target, NOTIFY_ALERTS & ~(1u << NOTIFY_RULE), running_max,
-                 &retry);
-    send_classes(target, ~NOTIFY_ALERTS, (running_max + 1) / 2, &retry);
-    if (retry == NULL || target->running == running_max ||
-        (backs_off && target->running != 0) || backoff_awaits_login(target)) {
+    while (has_room(target) && (next = find_next(target, &retry)) != NULL) {
+        start_attempt(target, next);
+    }
+    if (retry == NULL || !has_room(target) ||
+        (backs_off && target->running != 0)) {
         return UINT64_MAX;
     }
     /* A target that is down gets one retry at a time, however many wait. */
@@ -541,8 +577,7 @@ uint64_t notifier_target_send(struct notifier_target *target) {
     if (due_ms <= now_ms && target->probe_ms <= now_ms) {
         start_attempt(target, retry);
         if (backs_off) {
-            return now_ms +
-                   NOTIFY_RETRY_MIN_MS; /* its failure sets the delay */
+            return UINT64_MAX; /* its failure sets the delay */
         }
         target->probe_ms = now_ms + NOTIFY_RETRY_MIN_MS;
     }
@@ -550,6 +585,30 @@ uint64_t notifier_target_send(struct notifier_target *target) {
         return due_ms > now_ms ? due_ms : now_ms + NOTIFY_RETRY_MIN_MS;
     }
     return due_ms > target->probe_ms ? due_ms : target->probe_ms;
+}
+
+/* Before `due_ms`, a storm of events costs one look at each new entry. */
+uint64_t notifier_target_send(struct notifier_target *target) {
+    const struct notify_queue *queue = &target->notifier->queue;
+    const bool is_outdated = target->notifier->now_ms >= target->due_ms;
+    uint64_t retry_ms;
+
+    if (is_outdated) {
+        target->due_ms = UINT64_MAX;
+        grouping_fold(target);
+    }
+    for (size_t i = 0; i < queue->flows.count; i++) {
+        struct notify_share *share =
+            &queue->flows.items[i]->shares[target->lane];
+
+        /* The report of a failing target also depends on the other targets. */
+        if (is_outdated || queue->flows.items[i]->class == NOTIFY_FAILURE) {
+            share->cursor = share->waiting.first;
+        }
+    }
+    retry_ms = start_attempts(target);
+    target->due_ms = retry_ms < target->due_ms ? retry_ms : target->due_ms;
+    return target->due_ms;
 }
 
 bool notifier_target_is_busy(const struct notifier_target *target) {

@@ -18,8 +18,7 @@
 #define NOTIFY_PROBLEM_SIZE  320
 #define NOTIFY_REPORT_SIZE   48
 #define NOTIFY_REPORT_PREFIX "target:"
-#define NOTIFY_BUCKET_COUNT  256
-#define NOTIFY_ENTRY_MAX     25000 /* more than there can be active alerts */
+#define NOTIFY_ENTRY_MAX     25000
 #define NOTIFY_HISTORY_MAX   10000
 #define NOTIFY_TRANSIENT_MAX 1000
 
@@ -67,18 +66,27 @@ struct notify_pacing {
     int64_t ended_ms;    /* by its rows, which may be older than the event */
 };
 
+struct notify_link {
+    struct notify_entry *previous, *next;
+};
+
+struct notify_chain {
+    struct notify_entry *first, *last;
+};
+
 /* The state of one notification for one target. */
 struct notify_progress {
+    struct notify_link link; /* among the waiting entries of its flow */
     uint64_t due_ms;
     unsigned attempts;
     unsigned strikes; /* failures that count towards giving up */
     int process;      /* as in struct notify_delivery */
     bool is_extra;    /* an attempt outside the schedule is due or running */
-    /* The rest is for grouping targets; the flags, for a running attempt. */
+    /* The rest is for grouping targets; all but the tally, for an attempt. */
     bool is_interim;   /* the message marks the entry as flapping */
     bool is_continued; /* it lacks room for some entries */
     enum notify_funding funding;
-    const struct notify_entry *lead; /* whose attempt includes this entry */
+    struct notify_entry *next_member; /* of the message, from its lead on */
     struct notify_tally tally;
 };
 
@@ -93,10 +101,36 @@ struct notify_entry {
     bool is_single;    /* it neither begins nor ends a condition */
     bool is_active;    /* its alert is, during a review */
     struct notify_pacing pacing;
+    uint64_t number; /* grows along the queue */
+    struct notify_flow *flow;
+    struct notify_chain *losses; /* of its flow; NULL while it is running */
+    struct notify_link loss;     /* in that chain */
     struct notify_entry *previous, *next; /* in the queue */
     struct notify_entry *earlier, *later; /* with the same subject */
     struct notify_entry *next_latest;     /* in its bucket */
     struct notify_progress progress[];    /* [target_count], then the strings */
+};
+
+/* The order in which a flow loses its entries. */
+enum notify_loss { LOSS_DELIVERED, LOSS_EXPENDABLE, LOSS_LATEST, LOSS_COUNT };
+
+/*
+ * The entries of one rule and priority, of the automatic alerts of one stream,
+ * or of another class. Flows take turns, and the largest loses entries.
+ */
+struct notify_flow {
+    const char *name; /* for people */
+    enum notification_class class;
+    unsigned priority; /* from 1 to 5; 0 for notices and findings */
+    size_t count;
+    size_t expendable_count;
+    struct notify_chain losses[LOSS_COUNT];
+    struct notify_share {
+        struct notify_chain waiting;
+        struct notify_entry *cursor; /* those before it cannot start yet */
+        uint64_t turn;               /* of its last attempt; or 0 */
+        uint64_t dropped_count;      /* in the present overflow */
+    } shares[];                      /* [lane_count], then the name */
 };
 
 /* The recent messages to a grouping target, as times of day. */
@@ -141,7 +175,9 @@ struct notify_queue {
     size_t lane_count;
     const struct settings *settings; /* for routing; or NULL */
     struct notify_entry *first, *last;
-    struct notify_entry *latest[NOTIFY_BUCKET_COUNT]; /* of each subject */
+    struct notify_entry **latest; /* buckets with that of each subject */
+    ARRAY(struct notify_flow *) flows;
+    struct name_table flow_keys;
     size_t count;
     size_t waiting_count; /* entries that wait for any target */
     /* Entries that are no latest state: of other classes, and of alerts. */
@@ -154,6 +190,9 @@ static inline bool notify_entry_is_alert(const struct notify_entry *entry) {
     return (NOTIFY_ALERTS >> entry->notification.class & 1) != 0;
 }
 
+/* The nearest earlier entry of the subject that a target awaits, or NULL. */
+struct notify_entry *notify_entry_earlier(const struct notify_entry *entry,
+                                          size_t lane);
 /* An entry that was queued without a tally for that target gets one. */
 struct notify_tally *notify_entry_tally(struct notify_entry *entry,
                                         size_t lane);
@@ -168,6 +207,12 @@ struct notify_entry *notify_queue_find(struct notify_queue *queue,
                                        uint64_t subject);
 void notify_queue_set_waiting(struct notify_queue *queue,
                               struct notify_entry *entry, unsigned waiting);
+/* Marks the start or the end of an attempt, which protects the entry. */
+void notify_queue_set_running(struct notify_entry *entry, size_t lane,
+                              bool is_running);
+/* Moves the entry to the flow of that priority, if memory allows. */
+void notify_queue_set_priority(struct notify_queue *queue,
+                               struct notify_entry *entry, unsigned priority);
 /* Removes the entry, unless a target awaits it or a reminder may need it. */
 void notify_queue_release(struct notify_queue *queue,
                           struct notify_entry *entry);

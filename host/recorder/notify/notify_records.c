@@ -425,6 +425,7 @@ static void load_attempt(const struct queue_loader *loader,
         if (numbers[2] < NOTIFY_TARGET_MAX &&
             ((loader->lanes[numbers[2]] & entry->waiting) >> i & 1) != 0) {
             entry->progress[i] = (struct notify_progress){
+                .link = entry->progress[i].link,
                 .tally = entry->progress[i].tally,
                 .attempts = (unsigned)limit_number(numbers[3], INT_MAX),
                 .strikes = (unsigned)limit_number(numbers[4], INT_MAX),
