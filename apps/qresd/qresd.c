@@ -57,9 +57,12 @@ static bool reserve_next_state(const struct recorder *recorder,
 
     if (is_reserved) {
         (void)state_folder_create(state, &(struct fault){0});
-        is_reserved =
-            source_set_reserve(next, state) &&
-            (next->rules == NULL || rule_set_can_lock(&recorder->rules, state));
+        is_reserved = source_set_reserve(next, state);
+    }
+    if (is_reserved && next->rules != NULL &&
+        !rule_set_can_lock(&recorder->rules, state)) {
+        rule_set_log_lockout(state);
+        is_reserved = false;
     }
     free(state);
     return is_reserved;

@@ -121,8 +121,7 @@ static const struct cli_section help_sections[] = {
      "eviction-order "
      "max-streams max-series tend trust-clock"},
     {"Detection and alerts",
-     "rule series exec exec-retry dashboard-exec notify notify-repeat "
-     "late-after "
+     "rule series exec exec-retry notify notify-repeat late-after "
      "anomaly-sensitivity anomaly-shape anomaly-peers predictor watch-days"},
     {"Notifications",
      "ntfy ntfy-credentials-file ntfy-ca-file webhook webhook-credentials-file "
@@ -153,7 +152,11 @@ static const struct cli_section help_sections[] = {
     {"Other", NULL},
 };
 
+static const char *const removed_options[] = {"--dashboard-exec",
+                                              DASHBOARD_EXEC_REMEDY, NULL};
+
 static const struct cli_program program_without_settings = {
+    .removed = removed_options,
     .name = "qresd",
     .groups = groups,
     .group_count = 1,

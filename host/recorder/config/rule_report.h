@@ -43,7 +43,6 @@ struct rule_report {
     /* If it stands for several rules: their targets and highest priority. */
     const char *targets; /* or NULL; valid until the next such report */
     unsigned priority;
-    bool was_from_dashboard; /* of a rule that no longer runs */
 };
 
 static inline bool rule_report_is_start(const struct rule_report *report) {

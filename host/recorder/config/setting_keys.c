@@ -697,10 +697,6 @@ const struct setting_key setting_keys[] = {
              "URL, as for ntfy and e-mail",
      .details = "See [Grouping and flapping](../guides/send-notifications.md#"
                 "grouping-and-flapping)."},
-    {"dashboard-exec", "yes|no", TOPIC_HTTP, BOOLEAN, OF(dashboard_exec),
-     .is_quiet = true,
-     .help = "also run the --exec program for rules that were added in the "
-             "dashboard"},
     {.name = NULL},
 };
 

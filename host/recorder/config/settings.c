@@ -53,6 +53,12 @@ static const struct setting_key *find_key(const char *word,
     if (key != NULL) {
         return key;
     }
+    if (strcmp(word, "dashboard-exec") == 0) {
+        (void)snprintf(
+            reason, REASON_SIZE,
+            "the key dashboard-exec was removed; " DASHBOARD_EXEC_REMEDY);
+        return NULL;
+    }
     for (key = setting_keys; key->name != NULL; key++) {
         near_word_try(&meant, key->name);
     }

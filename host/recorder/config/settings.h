@@ -70,6 +70,9 @@ bool uplink_settings_put_port(const struct setting_key *key, void *target,
 
 #define SETTINGS_WARNINGS_MAX 16
 
+#define DASHBOARD_EXEC_REMEDY                                                  \
+    "delete it, because the exec program now runs for all rules"
+
 struct stream_setting {
     char *name;
     char *place;                    /* file, or address and port; or NULL */
@@ -191,7 +194,6 @@ struct settings {
     char *heartbeat_interval;
     char *late_after;
     bool anomaly_shape;
-    bool dashboard_exec;
     unsigned max_series;
     bool is_seen[SETTING_KEYS];   /* keys outside streams */
     struct setting_origin origin; /* of keys that are put from now on */
@@ -325,7 +327,6 @@ struct rule_setting {
     /* Independent of spacing, quotes, `priority` and `to`. */
     uint64_t fingerprint;
     bool is_from_dashboard; /* such rules follow the others in the list */
-    bool skips_program;     /* its events must not reach `exec` */
     char text[];
 };
 

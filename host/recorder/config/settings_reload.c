@@ -14,7 +14,7 @@
 
 /* Besides those of notifications. */
 static const char live_keys[] =
-    " dashboard-exec eviction-order exec exec-retry http-read-only keep-days "
+    " eviction-order exec exec-retry http-read-only keep-days "
     "keep-hours-days keep-size max-query-points max-query-seconds max-series "
     "notify notify-repeat rule watch-days ";
 /* The recorder itself writes these files, or notices their changes. */

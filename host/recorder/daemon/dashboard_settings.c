@@ -6,11 +6,9 @@
  */
 #include "dashboard_settings.h"
 
-#include <inttypes.h>
-
 #include "notifier.h"
-#include "row_delivery.h"
 #include "rule_set.h"
+#include "source_type.h"
 #include "target_names.h"
 #include "unprotected.h"
 
@@ -38,12 +36,6 @@ static void compose_rule(const struct dashboard_record *record,
                    record->values[DASHBOARD_EXPRESSION]);
 }
 
-static void mark_rule(const struct settings *settings,
-                      struct rule_setting *rule) {
-    rule->is_from_dashboard = true;
-    rule->skips_program = settings->exec != NULL && !settings->dashboard_exec;
-}
-
 struct rule_setting *
 dashboard_settings_parse_rule(const struct dashboard_settings *dashboard,
                               const struct dashboard_record *record,
@@ -56,7 +48,7 @@ dashboard_settings_parse_rule(const struct dashboard_settings *dashboard,
     compose_rule(record, text);
     rule = rule_setting_parse(text, &remedy);
     if (rule != NULL) {
-        mark_rule(settings, rule);
+        rule->is_from_dashboard = true;
         remedy = strcmp(rule->name, record->values[DASHBOARD_RULE_NAME]) != 0
                      ? "remove the spaces around the name"
                      : rule_setting_admit(settings, rule);
@@ -70,7 +62,6 @@ dashboard_settings_parse_rule(const struct dashboard_settings *dashboard,
         rule->targets = "all";
     }
     if (rule->second != NULL) {
-        mark_rule(settings, rule->second);
         rule->second->targets = rule->targets;
     }
     return rule;
@@ -114,8 +105,7 @@ parse_listed_rules(const struct dashboard_settings *dashboard) {
     struct rule_setting *listed = NULL;
     struct rule_setting **link = &listed;
 
-    for (size_t i = 0;
-         dashboard->runs_rules && i < dashboard->file.records.count; i++) {
+    for (size_t i = 0; i < dashboard->file.records.count; i++) {
         const struct dashboard_record *record =
             &dashboard->file.records.items[i];
         char problem[REASON_SIZE];
@@ -142,7 +132,8 @@ static void link_listed_rules(struct settings *settings,
 
 /* The last events of a removed rule are still routed by it. */
 static bool run_listed_rules(struct dashboard_settings *dashboard) {
-    struct rule_setting *listed = parse_listed_rules(dashboard);
+    struct rule_setting *listed =
+        dashboard->runs_rules ? parse_listed_rules(dashboard) : NULL;
 
     if (!rule_set_change(dashboard->rules, dashboard->settings, dashboard->hook,
                          listed)) {
@@ -156,33 +147,48 @@ static bool run_listed_rules(struct dashboard_settings *dashboard) {
 /* ---- life cycle --------------------------------------------------------- */
 
 /*
- * Changed options give a recorder another identity, so the rules may pass to
- * one that did not save them. Its lock must not keep configured rules out.
+ * An import that can tell nobody would swallow the notifications of the rules,
+ * and a node without inputs has nothing to check.
  */
-static void claim_rules(struct dashboard_settings *dashboard) {
-    const struct settings *settings = dashboard->settings;
-    const char *state = dashboard->state;
-    const struct dashboard_record *owner = dashboard_file_find(
-        &dashboard->file, &(struct dashboard_record){.kind = DASHBOARD_OWNER});
-    bool is_named = owner != NULL && settings_is_same_recorder(
-                                         strtoull(owner->values[0], NULL, 16),
-                                         settings_identify(settings));
-    bool is_candidate =
-        settings->http != NULL &&
-        (settings->count != 0 || settings_accept_measurements(settings));
+static bool is_bystander(const struct settings *settings) {
+    const bool can_tell = settings->http != NULL || settings->exec != NULL ||
+                          settings->remotes != NULL ||
+                          settings->mqtt.events != NULL;
 
-    if (dashboard->file.counts[DASHBOARD_RULE] == 0) {
-        dashboard->runs_rules = dashboard->is_owner = true;
-        return;
+    for (size_t i = 0; i < settings->count; i++) {
+        if (can_tell || strcmp(settings->streams[i].type->key, "stdin") != 0) {
+            return false;
+        }
     }
-    dashboard->runs_rules =
-        (is_named || (is_candidate &&
-                      (settings->rules != NULL ||
-                       !rule_set_has_other_configuration(settings, state)))) &&
-        rule_set_can_lock(dashboard->rules, state);
-    dashboard->is_owner =
-        dashboard->runs_rules || is_named ||
-        (is_candidate && !row_delivery_has_other_recorder(state));
+    return !settings_accept_measurements(settings);
+}
+
+/* Whether a saved rule can select rows that only this recorder sees. */
+static bool feeds_listed_rules(const struct dashboard_settings *dashboard) {
+    const struct settings *settings = dashboard->settings;
+    struct rule_setting *listed = parse_listed_rules(dashboard);
+    bool is_fed = listed != NULL && settings_accept_measurements(settings);
+
+    for (const struct rule_setting *rule = listed; rule != NULL;
+         rule = rule->next) {
+        for (size_t i = 0; !is_fed && i < settings->count; i++) {
+            is_fed = rule_setting_names_stream(rule, dashboard->state,
+                                               settings->streams[i].name);
+        }
+    }
+    rule_setting_free_list(listed);
+    return is_fed;
+}
+
+/* If it must run them and another recorder has their lock, its start fails. */
+static bool must_run_rules(const struct dashboard_settings *dashboard) {
+    const struct settings *settings = dashboard->settings;
+
+    return dashboard->file.counts[DASHBOARD_RULE] == 0 ||
+           settings->rules != NULL ||
+           (!is_bystander(settings) &&
+            (rule_set_can_lock(dashboard->rules, dashboard->state) ||
+             feeds_listed_rules(dashboard)));
 }
 
 static void load_dashboard_file(struct dashboard_settings *dashboard) {
@@ -194,20 +200,21 @@ static void load_dashboard_file(struct dashboard_settings *dashboard) {
                             &dashboard->fault) != QRES_OK) {
         dashboard_file_free(&dashboard->file);
     }
-    claim_rules(dashboard);
+    dashboard->runs_rules = must_run_rules(dashboard);
     count = dashboard->file.counts[DASHBOARD_RULE];
     if (count != 0 && dashboard->runs_rules) {
         news("rules from the dashboard: %zu", count);
-    } else if (!dashboard->is_owner) {
-        news("warning: this recorder does not run the dashboard's rules, which "
-             "were saved by one with other settings");
+    } else if (count != 0) {
+        news("the dashboard's rules are left to another recorder");
     }
 }
 
 void dashboard_settings_open(struct dashboard_settings *dashboard) {
     dashboard->hook->names.dashboard = &dashboard->file;
     load_dashboard_file(dashboard);
-    link_listed_rules(dashboard->settings, parse_listed_rules(dashboard));
+    if (dashboard->runs_rules) {
+        link_listed_rules(dashboard->settings, parse_listed_rules(dashboard));
+    }
 }
 
 bool dashboard_settings_reload(struct dashboard_settings *dashboard) {
@@ -232,7 +239,7 @@ void dashboard_settings_report(struct dashboard_settings *dashboard) {
                           dashboard->fault.reason);
         return;
     }
-    for (size_t i = 0; dashboard->is_owner && i < file->records.count; i++) {
+    for (size_t i = 0; dashboard->runs_rules && i < file->records.count; i++) {
         const struct dashboard_record *record = &file->records.items[i];
 
         if (record->kind == DASHBOARD_RULE &&
@@ -257,9 +264,7 @@ int dashboard_settings_change(struct dashboard_settings *dashboard,
                               struct fault *fault) {
     const bool is_rule =
         (added != NULL ? added : removed)->kind == DASHBOARD_RULE;
-    char identity[17];
-    const struct dashboard_record owner = {DASHBOARD_OWNER, {identity}};
-    struct dashboard_edit edit = {removed, {added}};
+    const struct dashboard_edit edit = {removed, added};
     struct dashboard_file changed = {0};
 
     if (!is_rule && added != NULL &&
@@ -270,9 +275,6 @@ int dashboard_settings_change(struct dashboard_settings *dashboard,
     if (is_rule && !rule_set_can_lock(dashboard->rules, dashboard->state)) {
         return fault_set(fault, QRES_E_STATE, OTHER_RECORDER);
     }
-    (void)snprintf(identity, sizeof identity, "%" PRIx64,
-                   settings_identify(dashboard->settings));
-    edit.added[added != NULL] = is_rule ? &owner : NULL;
     if (dashboard_file_change(&changed, dashboard->state, &edit, fault) !=
         QRES_OK) {
         dashboard_file_free(&changed);
@@ -281,7 +283,9 @@ int dashboard_settings_change(struct dashboard_settings *dashboard,
     dashboard_file_free(&dashboard->file);
     dashboard->file = changed;
     /* A replaced file may have other rules, even if only a name has changed. */
-    claim_rules(dashboard);
+    dashboard->runs_rules =
+        (dashboard->runs_rules || is_rule) &&
+        rule_set_can_lock(dashboard->rules, dashboard->state);
     if (dashboard->runs_rules && run_listed_rules(dashboard)) {
         notifier_reroute(dashboard->notifier);
     }

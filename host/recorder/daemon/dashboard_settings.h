@@ -23,8 +23,7 @@ struct dashboard_settings {
     const char *state;
     struct dashboard_file file;
     struct fault fault; /* if the file could not be read */
-    bool is_owner;
-    bool runs_rules;
+    bool runs_rules;    /* false if it leaves saved rules to another recorder */
 };
 
 /* Precedes rule_set_open(). It does not fail. */

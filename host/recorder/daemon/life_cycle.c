@@ -470,8 +470,9 @@ static bool open_alerting(struct recorder *recorder) {
     target_check_program(recorder->settings.exec);
     return recorder->is_test ||
            (open_notifier(recorder) && heartbeat_open(recorder) &&
-            rule_set_open(&recorder->rules, &recorder->settings,
-                          &recorder->hook));
+            (!recorder->dashboard.runs_rules ||
+             rule_set_open(&recorder->rules, &recorder->settings,
+                           &recorder->hook)));
 }
 
 static void start_alerting(struct recorder *recorder) {

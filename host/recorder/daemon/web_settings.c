@@ -88,10 +88,7 @@ static void write_targets(struct json *json, const struct settings *settings,
         }
     }
     json_close(json, ']');
-    json_text(json, "program",
-              settings->exec == NULL     ? "none"
-              : settings->dashboard_exec ? "allowed"
-                                         : "excluded");
+    json_text(json, "program", settings->exec == NULL ? "none" : "allowed");
     json_bool(json, "mqtt_events", settings->mqtt.events != NULL);
 }
 

@@ -688,8 +688,7 @@ void notifier_add_target(struct notifier *notifier,
                    number == 1 ? "%s" : "%s-%u", type, number);
     notifier->queue.lanes[lane] = (struct notify_lane){
         .digest = alert_hash(alert_hash(0, type), target->address),
-        .classes = target->classes,
-        .is_program = strcmp(type, "exec") == 0};
+        .classes = target->classes};
     notifier->grouping_targets |= (unsigned)target->type->is_grouping << lane;
     notifier->queue.lane_count = ++notifier->target_count;
 }

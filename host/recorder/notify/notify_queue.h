@@ -160,7 +160,6 @@ struct notify_lane {
     unsigned classes;
     const char *kind; /* NULL: no list of targets excludes it */
     const char *name; /* or NULL */
-    bool is_program;
     bool is_restored; /* a file of the queue listed it */
     size_t waiting_count;
     int64_t failing_since_s;

@@ -33,7 +33,7 @@ enum record_type {
     BUDGET,
     RECORD_TYPE_COUNT
 };
-enum { FLAG_END = 1, FLAG_SINGLE = 2, FLAG_DASHBOARD = 4 };
+enum { FLAG_END = 1, FLAG_SINGLE = 2 };
 enum { TALLY_URGENCY = 7, TALLY_REMINDER = 8 };
 
 static const struct {
@@ -132,8 +132,7 @@ int notify_print_entry(const struct notify_entry *entry,
         {entry->subject, entry->serial, entry->waiting, own->repeat,
          (uint64_t)entry->sent_s, own->id, own->alert_id,
          (uint64_t)own->time_ms, own->class,
-         (own->is_end ? FLAG_END : 0u) | (entry->is_single ? FLAG_SINGLE : 0u) |
-             (own->is_from_dashboard ? FLAG_DASHBOARD : 0u)},
+         (own->is_end ? FLAG_END : 0u) | (entry->is_single ? FLAG_SINGLE : 0u)},
         {own->kind, own->stream, own->series, own->text, own->title,
          own->message, own->line}};
 
@@ -403,7 +402,6 @@ static struct notify_entry *load_entry(const struct queue_loader *loader,
          .class =
              (enum notification_class)limit_number(numbers[8], NOTIFY_FINDING),
          .is_end = (numbers[9] & FLAG_END) != 0,
-         .is_from_dashboard = (numbers[9] & FLAG_DASHBOARD) != 0,
          .kind = record->strings[0],
          .stream = record->strings[1],
          .series = record->strings[2],

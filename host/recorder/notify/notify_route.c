@@ -9,7 +9,6 @@
 
 #include "rule_report.h"
 #include "settings.h"
-#include "state_paths.h"
 #include "target_names.h"
 
 const struct rule_setting *
@@ -30,8 +29,6 @@ void notify_route_describe(const struct notify_queue *queue,
         notify_route_find_rule(queue, report->rule);
 
     notification->rule = report->rule;
-    notification->is_from_dashboard =
-        report->was_from_dashboard || (rule != NULL && rule->is_from_dashboard);
     if (report->targets != NULL) {
         notification->to = report->targets;
         notification->priority = report->priority;
@@ -48,47 +45,19 @@ bool notification_reports_target(const struct notification *notification) {
                    strlen(NOTIFY_REPORT_PREFIX)) == 0;
 }
 
-/*
- * For an event without a rule report. An end follows its start, because the
- * rule may be gone. Without a start, the program has nothing to end.
- */
-static bool reports_dashboard(const struct notify_queue *queue,
-                              const struct notification *own,
-                              const struct notify_entry *start) {
-    const char *name = own->series + strcspn(own->series, ":");
-    const struct rule_setting *rule;
-
-    if (strstr(own->kind, "protected") == NULL) {
-        return false;
-    }
-    if (strncmp(own->series, "rule:", strlen("rule:")) != 0) {
-        return strcmp(own->series, "dashboard") == 0;
-    }
-    if (own->is_end) {
-        return start == NULL || start->notification.is_from_dashboard;
-    }
-    rule = notify_route_find_rule(
-        queue, STATE_PATH("%.*s", (int)strcspn(name + 1, ":"), name + 1));
-    return rule != NULL && rule->is_from_dashboard;
-}
-
 unsigned notify_route_select(const struct notify_queue *queue,
                              const struct notification *notification) {
     const char *usual =
         queue->settings != NULL ? queue->settings->notify_to : NULL;
     unsigned targets = notify_queue_route(queue, notification->class);
     bool is_report = notification_reports_target(notification);
-    bool skips_program =
-        notification->is_from_dashboard &&
-        (queue->settings == NULL || !queue->settings->dashboard_exec);
     unsigned omitted = 0;
     bool reaches_someone = false;
 
     for (size_t i = 0; i < queue->lane_count; i++) {
         const struct notify_lane *lane = &queue->lanes[i];
 
-        if ((is_report && strcmp(lane->report, notification->series) == 0) ||
-            (lane->is_program && skips_program)) {
+        if (is_report && strcmp(lane->report, notification->series) == 0) {
             targets &= ~(1u << i);
             continue;
         }
@@ -111,7 +80,6 @@ void notify_route_entry(struct notify_queue *queue,
     struct notification *own = &model->notification;
 
     start = start != NULL && !start->notification.is_end ? start : NULL;
-    own->is_from_dashboard |= reports_dashboard(queue, own, start);
     if (start != NULL) {
         model->audience = start->audience;
         if (own->rule != NULL &&

@@ -72,7 +72,6 @@ struct notification {
     size_t part_count;
     bool has_missed;    /* one of the parts is */
     bool leaves_active; /* it ends only some of the alerts of a rule or group */
-    bool is_from_dashboard; /* its rule is or was, or the one it reports on */
 };
 
 /* Whether it is an end that brings no bad news. */

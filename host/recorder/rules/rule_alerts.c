@@ -242,8 +242,6 @@ struct rule_report rule_series_report_end(const struct rule_set *set,
     struct rule_report report = {REPORT_ENDED, words.rule,
                                  .series = words.series};
 
-    report.was_from_dashboard =
-        series->rule == NULL && series->was_from_dashboard;
     (void)snprintf(report.remark, sizeof report.remark, ": %s", reason);
     return report;
 }

@@ -159,11 +159,16 @@ static const char *find_field(const struct rule_setting *setting,
     return field != NULL && field[0] != '\0' ? field : NULL;
 }
 
+bool rule_setting_names_stream(const struct rule_setting *setting,
+                               const char *state, const char *stream) {
+    return find_field(setting, state, stream) != NULL ||
+           (setting->second != NULL &&
+            find_field(setting->second, state, stream) != NULL);
+}
+
 bool rule_names_stream(const struct rule_set *set, const struct rule *rule,
                        const char *stream) {
-    return find_field(rule->setting, set->directory, stream) != NULL ||
-           (rule->second != NULL &&
-            find_field(rule->second->setting, set->directory, stream) != NULL);
+    return rule_setting_names_stream(rule->setting, set->directory, stream);
 }
 
 /* Quotes do not change the fingerprint. */

@@ -28,7 +28,6 @@
 
 struct device_loss {
     int64_t reported_s;      /* the latest report; or 0 */
-    int64_t program_s;       /* the same, of rules that may run the program */
     int64_t ruled_s;         /* the same for `no data` rules */
     const struct rule *rule; /* one of those */
     uint32_t count;          /* of series without readings */
@@ -114,9 +113,7 @@ static void name_device(const char *stream, const char *series,
 
 static bool reaches_targets(const struct rule_set *set, const struct rule *rule,
                             const struct rule *other) {
-    return (other->setting->is_from_dashboard ||
-            !rule->setting->is_from_dashboard) &&
-           target_names_cover(rule->setting->targets, set->usual_targets,
+    return target_names_cover(rule->setting->targets, set->usual_targets,
                               other->setting->targets);
 }
 
@@ -533,14 +530,6 @@ static void note_report(struct loss_survey *survey, const struct rule_set *set,
 static void note_report_time(struct device_loss *device,
                              const struct rule_series *series) {
     device->reported_s = rule_max(device->reported_s, series->lost_s);
-    if (!series->rule->setting->skips_program) {
-        device->program_s = rule_max(device->program_s, series->lost_s);
-    }
-}
-
-/* Whether its events can replace those of an automatic alert. */
-static bool can_cover_incident(const struct rule_series *series) {
-    return series->rule == NULL || !series->rule->setting->skips_program;
 }
 
 static bool reports_no_data(const struct rule_series *series) {
@@ -639,9 +628,7 @@ static void survey_series(struct loss_survey *survey, struct rule_set *set,
 /* Whether the targets of its rule learn of the loss in another way. */
 static bool is_covered(struct rule_set *set, const struct device_loss *device,
                        const struct rule_series *series) {
-    int64_t reported_s = series->rule->setting->skips_program
-                             ? device->reported_s
-                             : device->program_s;
+    const int64_t reported_s = device->reported_s;
 
     return series->seen_s <= reported_s ||
            (reported_s != 0 && find_entity(set, series).is_flapping) ||
@@ -670,25 +657,6 @@ static unsigned count_shared_reports(const struct loss_survey *survey,
                   (is_unavailable(set, series) && is_unavailable(set, other)));
     }
     return count;
-}
-
-/* A series has one such alert, which the removal of that rule would end. */
-static void take_over_report(const struct loss_survey *survey,
-                             struct rule_set *set,
-                             const struct rule_series *series) {
-    const struct alert_key key = rule_readings_key(set, series);
-
-    for (size_t i = 0; i < survey->reported.count; i++) {
-        struct rule_series *other =
-            &set->state.series.items[survey->reported.items[i]];
-        const struct alert_key own = rule_readings_key(set, other);
-
-        if (other->rule->setting->skips_program &&
-            alert_key_id(&own) == alert_key_id(&key)) {
-            other->loss = LOSS_UNREPORTED;
-            rule_state_touch(&set->state, other);
-        }
-    }
 }
 
 static void report_loss(struct loss_survey *survey, struct rule_set *set,
@@ -721,11 +689,10 @@ static void report_loss(struct loss_survey *survey, struct rule_set *set,
         !event_limit_take(&set->loss_quota, RECORDER_EVENTS_MAX, now_s)) {
         return;
     }
-    take_over_report(survey, set, series);
     series->loss = LOSS_REPORTED;
     series->lost_s = now_s;
     note_report_time(device, series);
-    set->losses_since_row += !series->rule->setting->skips_program;
+    set->losses_since_row++;
     note_report(survey, set, series);
     rule_state_touch(&set->state, series);
     rule_readings_list(set, series);
@@ -768,12 +735,10 @@ void rule_readings_check(struct rule_set *set, int64_t now_s) {
         }
         survey_series(&survey, set, series);
     }
-    /* The configuration's rules go first, so that their reports cover. */
-    for (size_t i = 0; i < 2 * count; i++) {
-        struct rule_series *series = &all[i < count ? i : i - count];
+    for (size_t i = 0; i < count; i++) {
+        struct rule_series *series = &all[i];
 
         if (series->loss == LOSS_UNREPORTED && series->rule != NULL &&
-            series->rule->setting->is_from_dashboard == (i >= count) &&
             is_expected(set, series, now_s)) {
             report_loss(&survey, set, series, now_s);
         }
@@ -820,9 +785,8 @@ static bool covers_stream(const struct rule_set *set,
         struct rule_subject subject;
         struct qres_cell device;
 
-        if (!can_cover_incident(series) ||
-            (!reports_no_data(series) &&
-             !governs_outage(series, incident->start_s))) {
+        if (!reports_no_data(series) &&
+            !governs_outage(series, incident->start_s)) {
             continue;
         }
         subject = rule_state_subject(&set->state, series);
@@ -850,8 +814,7 @@ bool rule_readings_cover_incident(const struct rule_set *set,
         const struct rule_series *series = &set->state.series.items[i];
 
         /* A known failure does not wait for a `no data` rule. */
-        if (can_cover_incident(series) &&
-            (series->loss == LOSS_REPORTED || reports_no_data(series) ||
+        if ((series->loss == LOSS_REPORTED || reports_no_data(series) ||
              (!is_entity && governs_outage(series, incident->start_s))) &&
             (is_entity
                  ? is_unavailable(set, series)

@@ -105,20 +105,6 @@ static bool is_all_foreign(const struct rule_set *set, const char *path) {
     return is_foreign;
 }
 
-bool rule_set_has_other_configuration(const struct settings *settings,
-                                      const char *directory) {
-    struct rule_set set = {.owner = settings_identify(settings)};
-    bool is_found = false;
-
-    read_state(&set.state, STATE_PATH(RULE_STATE_PATH, directory));
-    for (size_t i = 0; i < set.state.series.count; i++) {
-        is_found |= !set.state.series.items[i].was_from_dashboard &&
-                    has_other_owner(&set, &set.state.series.items[i]);
-    }
-    rule_state_free(&set.state);
-    return is_found;
-}
-
 static void confirm_foreign_alerts(struct rule_set *set, bool is_confirmed) {
     for (size_t i = 0; i < set->state.series.count; i++) {
         const struct rule_series *series = &set->state.series.items[i];
@@ -227,20 +213,20 @@ static void restore_state(struct rule_set *set, const char *path) {
     rule_state_sweep(&set->state);
 }
 
-static int lock_rules(const char *state, bool is_needed) {
-    int lock = state_file_lock(STATE_PATH("%s/alerts/.lock-rules", state),
-                               "locked", &(struct fault){0});
+static int lock_rules(const char *state) {
+    return state_file_lock(STATE_PATH("%s/alerts/.lock-rules", state), "locked",
+                           &(struct fault){0});
+}
 
-    if (lock == QRES_E_STATE && is_needed) {
-        news("%s: another recorder with rules uses this state directory; "
-             "combine them, or use separate directories",
-             state);
-    }
-    return lock;
+void rule_set_log_lockout(const char *state) {
+    news("%s: another recorder with rules uses this state directory, and would "
+         "not check the rows of this one; combine them, or use separate "
+         "directories",
+         state);
 }
 
 bool rule_set_can_lock(const struct rule_set *set, const char *state) {
-    int lock = set->state.directory == NULL ? lock_rules(state, true) : -1;
+    int lock = set->state.directory == NULL ? lock_rules(state) : -1;
 
     if (lock >= 0) {
         (void)close(lock);
@@ -253,8 +239,11 @@ bool rule_set_take_state(struct rule_set *set, const struct settings *settings,
     const char *state = hook->alerts.state;
 
     /* A full disk, which prevents the lock, must not prevent alerts. */
-    set->lock = lock_rules(state, settings->rules != NULL);
+    set->lock = lock_rules(state);
     if (set->lock == QRES_E_STATE) {
+        if (settings->rules != NULL) {
+            rule_set_log_lockout(state);
+        }
         return false;
     }
     set->owner = settings_identify(settings);

@@ -90,14 +90,13 @@ struct rule_series {
     uint64_t owner;    /* identifies its recorder */
     enum rule_phase phase;
     enum rule_loss loss;
-    bool is_foreign;         /* it is only kept for that recorder */
-    bool was_from_dashboard; /* its rule, when the restored series was saved */
-    bool is_placeholder;     /* for a `no data` rule that has matched nothing */
-    bool is_reported;        /* its last event was `firing` */
-    bool is_restored;        /* no sample has arrived in this run */
-    bool is_late;            /* its last sample was */
-    bool is_backlog;         /* `firing` waits for the end of an import */
-    bool is_withheld;        /* it began to fire by late rows */
+    bool is_foreign;     /* it is only kept for that recorder */
+    bool is_placeholder; /* for a `no data` rule that has matched nothing */
+    bool is_reported;    /* its last event was `firing` */
+    bool is_restored;    /* no sample has arrived in this run */
+    bool is_late;        /* its last sample was */
+    bool is_backlog;     /* `firing` waits for the end of an import */
+    bool is_withheld;    /* it began to fire by late rows */
     bool is_changed;
     bool is_unknown_saved;
     bool is_back;      /* but its entity flaps, so its loss has not ended yet */
@@ -346,11 +345,10 @@ enum rule_input {
  */
 bool rule_set_open(struct rule_set *set, const struct settings *settings,
                    struct hook *hook);
-/* For a reload: false, after logging why, if another recorder has the lock. */
+/* False if another recorder has the lock. */
 bool rule_set_can_lock(const struct rule_set *set, const char *state);
-/* Whether the saved state has configured rules of another recorder. */
-bool rule_set_has_other_configuration(const struct settings *settings,
-                                      const char *directory);
+/* For a start or reload that this prevents. */
+void rule_set_log_lockout(const char *state);
 /* Starts saving changes, and reading the stored values of these streams. */
 void rule_set_start(struct rule_set *set, const struct string_array *streams);
 /* Once a second. */
@@ -390,6 +388,9 @@ static inline bool rule_set_needs_scan(const struct rule_set *set) {
 
 /* ---- rule_match.c ------------------------------------------------------- */
 
+/* Whether either of its conditions can select series of the stream. */
+bool rule_setting_names_stream(const struct rule_setting *setting,
+                               const char *state, const char *stream);
 void rule_set_put_series(struct rule_set *set, const struct rule_row *row,
                          const struct series_row *values);
 /* A row of a table, as CSV. */

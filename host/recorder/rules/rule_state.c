@@ -371,11 +371,6 @@ static void print_series(struct rule_state *state, struct rule_series *series,
     print_gap(state, series->gap_s);
     print_uploads(state, series);
     rule_gate_print(state, series, is_complete);
-    if (series->rule != NULL ? series->rule->setting->is_from_dashboard
-                             : series->was_from_dashboard) {
-        state->needs_rewrite |=
-            state_file_print(&state->records, "origin\tdashboard\n") != QRES_OK;
-    }
     series->is_unknown_saved = series->unknown_s != 0;
 }
 
@@ -466,8 +461,6 @@ void rule_state_parse(struct rule_state *state,
         } else if (strcmp(line, "uploads") == 0 && series != NULL) {
             parse_uploads(series, fields[1]);
             previous = series;
-        } else if (strcmp(line, "origin") == 0 && series != NULL) {
-            series->was_from_dashboard = strcmp(fields[1], "dashboard") == 0;
         } else if (series != NULL &&
                    rule_gate_parse(state, series, line, fields[1])) {
             previous = series;

@@ -245,10 +245,9 @@ static int print_edited(struct record_printer *printer,
                         const struct dashboard_file *stored,
                         const struct dashboard_edit *edit,
                         struct fault *fault) {
-    const struct dashboard_record *outdated[] = {edit->removed, edit->added[0],
-                                                 edit->added[1]};
+    const struct dashboard_record *outdated[] = {edit->removed, edit->added};
 
-    for (size_t i = 0; i < 3; i++) {
+    for (size_t i = 0; i < 2; i++) {
         outdated[i] = outdated[i] != NULL
                           ? dashboard_file_find(stored, outdated[i])
                           : NULL;
@@ -257,13 +256,13 @@ static int print_edited(struct record_printer *printer,
         const struct dashboard_record *record = &stored->records.items[i];
 
         if (record != outdated[0] && record != outdated[1] &&
-            record != outdated[2]) {
+            record->kind != DASHBOARD_OWNER) {
             RETURN_IF_ERROR(print_record(printer, record, fault));
         }
     }
-    for (size_t i = 0; i < 2 && edit->added[i] != NULL; i++) {
-        RETURN_IF_ERROR(dashboard_record_validate(edit->added[i], fault));
-        RETURN_IF_ERROR(print_record(printer, edit->added[i], fault));
+    if (edit->added != NULL) {
+        RETURN_IF_ERROR(dashboard_record_validate(edit->added, fault));
+        RETURN_IF_ERROR(print_record(printer, edit->added, fault));
     }
     return QRES_OK;
 }

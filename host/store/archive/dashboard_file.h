@@ -16,7 +16,7 @@ struct fault;
 enum dashboard_kind {
     DASHBOARD_RULE,
     DASHBOARD_DEVICE,
-    DASHBOARD_OWNER,
+    DASHBOARD_OWNER, /* of release 0.7; it is read and ignored */
     DASHBOARD_KIND_COUNT
 };
 
@@ -62,8 +62,8 @@ dashboard_file_find(const struct dashboard_file *file,
 
 struct dashboard_edit {
     const struct dashboard_record *removed; /* or NULL; it may be missing */
-    /* They replace the records with their identity. NULL is none. */
-    const struct dashboard_record *added[2];
+    /* It replaces the record with its identity. NULL is none. */
+    const struct dashboard_record *added;
 };
 
 /*

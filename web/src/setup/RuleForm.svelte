@@ -147,9 +147,6 @@
   {#if targetNames.length === 0 && settings.program !== "allowed" && !settings.mqtt_events}
     <p role="alert">Nobody will be notified until ntfy, e-mail or a webhook is added to the configuration file. The alert appears only in the dashboard.</p>
   {/if}
-  {#if settings.program === "excluded"}
-    <small>This rule does not run the <code>exec</code> program, unless the configuration file has <code>dashboard-exec = yes</code>.</small>
-  {/if}
   {#if error}<p role="alert">{error}</p>{/if}
   <div class="actions">
     {#if draft}<button type="button" class="quiet" onclick={() => ([typedName, text, draft] = [name, expression, undefined])}>Edit as text</button>{/if}

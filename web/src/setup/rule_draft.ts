@@ -15,7 +15,7 @@ export interface Settings {
   rules: StoredRule[];
   devices: { stream: string; key: string; name: string; group: string }[];
   targets: { name: string; is_default: boolean }[];
-  program: "none" | "allowed" | "excluded";
+  program: "none" | "allowed";
   mqtt_events: boolean;
   time_zone: string;
   problem: string | null;
