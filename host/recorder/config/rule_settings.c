@@ -357,6 +357,30 @@ struct rule_setting *rule_setting_parse(const char *text, const char **remedy) {
     return rule;
 }
 
+struct rule_setting *rule_setting_compose(const char *name,
+                                          const char *expression,
+                                          const char **remedy) {
+    char *text = malloc(2 * strlen(name) + strlen(expression) + sizeof ": ");
+    struct rule_setting *rule;
+    size_t size = 0;
+
+    if (text == NULL) {
+        *remedy = "out of memory";
+        return NULL;
+    }
+    for (const char *at = name; *at != '\0'; at++) {
+        if (strchr(":{<>=!\"'\\", *at) != NULL) {
+            text[size++] = '\\';
+        }
+        text[size++] = *at;
+    }
+    (void)snprintf(text + size, strlen(expression) + sizeof ": ", ": %s",
+                   expression);
+    rule = rule_setting_parse(text, remedy);
+    free(text);
+    return rule;
+}
+
 const char *rule_setting_admit(const struct settings *settings,
                                const struct rule_setting *rule) {
     struct time_zone *zone = NULL;

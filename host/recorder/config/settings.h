@@ -332,6 +332,10 @@ struct rule_setting {
 
 /* Returns a list of one rule, or else NULL and the remedy for the error. */
 struct rule_setting *rule_setting_parse(const char *text, const char **remedy);
+/* The same as rule_setting_parse(), from a name without escapes. */
+struct rule_setting *rule_setting_compose(const char *name,
+                                          const char *expression,
+                                          const char **remedy);
 /* NULL if it can run beside the configured rules; otherwise the remedy. */
 const char *rule_setting_admit(const struct settings *settings,
                                const struct rule_setting *rule);

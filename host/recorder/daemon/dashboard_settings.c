@@ -16,37 +16,19 @@
 #define OTHER_RECORDER                                                         \
     "another recorder runs the rules of this state directory; combine them, "  \
     "or use separate directories. If it has ended, save a rule again"
-#define RULE_TEXT_SIZE (2 * RULE_NAME_MAX + DASHBOARD_TEXT_MAX + 8)
 
 /* ---- rules -------------------------------------------------------------- */
-
-/* Escapes the characters of the name that the syntax of a rule would use. */
-static void compose_rule(const struct dashboard_record *record,
-                         char out[RULE_TEXT_SIZE]) {
-    size_t size = 0;
-
-    for (const char *at = record->values[DASHBOARD_RULE_NAME]; *at != '\0';
-         at++) {
-        if (strchr(":{<>=!\"'\\", *at) != NULL) {
-            out[size++] = '\\';
-        }
-        out[size++] = *at;
-    }
-    (void)snprintf(out + size, RULE_TEXT_SIZE - size, ": %s",
-                   record->values[DASHBOARD_EXPRESSION]);
-}
 
 struct rule_setting *
 dashboard_settings_parse_rule(const struct dashboard_settings *dashboard,
                               const struct dashboard_record *record,
                               char problem[REASON_SIZE]) {
     const struct settings *settings = dashboard->settings;
-    char text[RULE_TEXT_SIZE];
-    struct rule_setting *rule;
     const char *remedy;
+    struct rule_setting *rule =
+        rule_setting_compose(record->values[DASHBOARD_RULE_NAME],
+                             record->values[DASHBOARD_EXPRESSION], &remedy);
 
-    compose_rule(record, text);
-    rule = rule_setting_parse(text, &remedy);
     if (rule != NULL) {
         rule->is_from_dashboard = true;
         remedy = strcmp(rule->name, record->values[DASHBOARD_RULE_NAME]) != 0
@@ -131,12 +113,13 @@ static void link_listed_rules(struct settings *settings,
 }
 
 /* The last events of a removed rule are still routed by it. */
-static bool run_listed_rules(struct dashboard_settings *dashboard) {
+static bool run_listed_rules(struct dashboard_settings *dashboard,
+                             const struct rule_renaming *renaming) {
     struct rule_setting *listed =
         dashboard->runs_rules ? parse_listed_rules(dashboard) : NULL;
 
     if (!rule_set_change(dashboard->rules, dashboard->settings, dashboard->hook,
-                         listed)) {
+                         listed, renaming)) {
         rule_setting_free_list(listed);
         return false;
     }
@@ -219,7 +202,7 @@ void dashboard_settings_open(struct dashboard_settings *dashboard) {
 
 bool dashboard_settings_reload(struct dashboard_settings *dashboard) {
     load_dashboard_file(dashboard);
-    return run_listed_rules(dashboard);
+    return run_listed_rules(dashboard, NULL);
 }
 
 void dashboard_settings_report(struct dashboard_settings *dashboard) {
@@ -266,6 +249,8 @@ int dashboard_settings_change(struct dashboard_settings *dashboard,
         (added != NULL ? added : removed)->kind == DASHBOARD_RULE;
     const struct dashboard_edit edit = {removed, added};
     struct dashboard_file changed = {0};
+    struct dashboard_file former; /* `removed` may point into it */
+    struct rule_renaming renaming = {"", ""};
 
     if (!is_rule && added != NULL &&
         dashboard_file_append(&dashboard->file, dashboard->state, added,
@@ -280,15 +265,20 @@ int dashboard_settings_change(struct dashboard_settings *dashboard,
         dashboard_file_free(&changed);
         return fault->result;
     }
-    dashboard_file_free(&dashboard->file);
+    if (is_rule && removed != NULL && added != NULL) {
+        renaming = (struct rule_renaming){removed->values[DASHBOARD_RULE_NAME],
+                                          added->values[DASHBOARD_RULE_NAME]};
+    }
+    former = dashboard->file;
     dashboard->file = changed;
     /* A replaced file may have other rules, even if only a name has changed. */
     dashboard->runs_rules =
         (dashboard->runs_rules || is_rule) &&
         rule_set_can_lock(dashboard->rules, dashboard->state);
-    if (dashboard->runs_rules && run_listed_rules(dashboard)) {
+    if (dashboard->runs_rules && run_listed_rules(dashboard, &renaming)) {
         notifier_reroute(dashboard->notifier);
     }
+    dashboard_file_free(&former);
     dashboard->fault = (struct fault){0};
     dashboard_settings_report(dashboard);
     return QRES_OK;

@@ -263,8 +263,7 @@ bool rule_set_report(struct rule_set *set, const struct alert_key *key,
             *report = rule_readings_report(set, series);
             return true;
         }
-        if (key->node == alert_hash(0, setting->name) &&
-            series->phase == RULE_FIRING) {
+        if (key->node == series->node && series->phase == RULE_FIRING) {
             *report = report_phase(set, series);
             report->is_reported = series->is_reported;
             return true;
@@ -281,9 +280,8 @@ const char *rule_set_worst(struct rule_set *set, const struct alert_key *key,
         const struct rule_subject subject = {
             setting->fingerprint, setting->name, key->stream, key->series};
         const struct rule_series *series =
-            key->node == alert_hash(0, setting->name)
-                ? rule_state_find(&set->state, &subject)
-                : NULL;
+            key->node == rule->node ? rule_state_find(&set->state, &subject)
+                                    : NULL;
 
         if (series != NULL && series->phase == RULE_FIRING &&
             !setting->comparison->is_for_states && !series->is_worst_partial) {
@@ -301,7 +299,7 @@ struct alert_key rule_series_key(const struct rule_set *set,
 
     return (struct alert_key){ALERT_RULE, subject.stream,
                               series->is_placeholder ? "" : subject.series,
-                              alert_hash(0, subject.rule)};
+                              series->node};
 }
 
 static void describe_alert(const struct rule_set *set,
@@ -338,14 +336,14 @@ void rule_series_list(struct rule_set *set, const struct rule_series *series) {
 
 /* Completes the text of a past alert. */
 static void describe_end(const struct rule_set *set,
-                         const struct rule_series *series, bool is_late,
+                         const struct rule_series *series, const char *remark,
                          char text[ALERT_TEXT_SIZE]) {
     const struct rule_subject subject = rule_state_subject(&set->state, series);
     char number[RULE_VALUE_SIZE];
     struct display_name name;
     const char *word;
 
-    rule_text_append(is_late ? LATE_WORDS : "", text, ALERT_TEXT_SIZE);
+    rule_text_append(remark, text, ALERT_TEXT_SIZE);
     if (series->rule != NULL && !series->is_worst_partial &&
         !series->rule->setting->comparison->is_for_states) {
         rule_text_append(RULE_WORST_WORDS, text, ALERT_TEXT_SIZE);
@@ -362,7 +360,7 @@ static void describe_end(const struct rule_set *set,
 }
 
 static void end_alert(struct rule_set *set, struct rule_series *series,
-                      int64_t end_ms, bool is_late) {
+                      int64_t end_ms, const char *remark) {
     const struct alert_key key = rule_series_key(set, series);
     const struct alert *known = alert_list_find(&set->hook->alerts.list, &key);
     char text[ALERT_TEXT_SIZE];
@@ -371,7 +369,7 @@ static void end_alert(struct rule_set *set, struct rule_series *series,
         struct alert ended = *known;
 
         rule_text_copy(known->text, text, sizeof text);
-        describe_end(set, series, is_late, text);
+        describe_end(set, series, remark, text);
         ended.text = text;
         ended.end_s = rule_max(end_ms / 1000, ended.start_s);
         alert_store_put(&set->hook->alerts, &ended);
@@ -444,7 +442,7 @@ static void note_end(struct rule_set *set, struct rule_series *series) {
     bool is_late = is_unsent && series->is_withheld;
 
     series->unsent_count += is_unsent && !is_late && !series->is_backlog;
-    end_alert(set, series, series->ended_ms, is_late);
+    end_alert(set, series, series->ended_ms, is_late ? LATE_WORDS : "");
     if (is_late) {
         rule_late_withhold(set, series);
     }
@@ -531,7 +529,8 @@ void rule_series_retire(struct rule_set *set, struct rule_series *series,
         series->rule->has_placeholder &= !series->is_placeholder;
     }
     series->phase = RULE_OK;
-    end_alert(set, series, wall_clock_s() * 1000, false);
+    end_alert(set, series, wall_clock_s() * 1000,
+              STATE_PATH("; ended because %s", reason));
     if (series->is_reported) {
         send_phase(set, series, rule_series_report_end(set, series, reason));
     }
@@ -576,7 +575,7 @@ static void describe_past(const struct rule_set *set,
     rule_text_copy(excursion->fired_value, series->value.text, RULE_VALUE_SIZE);
     reports[0] = report_phase(set, series);
     describe_alert(set, series, text);
-    describe_end(set, series, true, text);
+    describe_end(set, series, LATE_WORDS, text);
     series->phase = RULE_OK;
     rule_text_copy(excursion->last_value, series->value.text, RULE_VALUE_SIZE);
     reports[1] = report_phase(set, series);

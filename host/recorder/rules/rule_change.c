@@ -17,7 +17,8 @@ struct rule_change {
         struct rule *successor; /* in `rules`; NULL if the rule is removed */
         bool is_reworded;       /* its text differs, but not its fingerprint */
     } * fates;                  /* numbered like the old rules */
-    bool is_different;          /* in more than the addresses of settings */
+    const struct rule_renaming *renaming; /* or NULL */
+    bool is_different; /* in more than the addresses of settings */
 };
 
 /* Until move_rules(), a rule that continues has only two of its members. */
@@ -76,12 +77,13 @@ static void adopt_setting(struct rule *rule, const struct rule_setting *setting,
 }
 
 /*
- * Retires the series of removed rules, and those that new quotes around a *
- * exclude. Returns whether there were any of the latter.
+ * Passes on the series of edited rules. Retires those of removed rules, and
+ * those that new quotes around a * exclude. False if all are of removed rules.
  */
 static bool retire_series(struct rule_set *set,
                           const struct rule_change *change) {
-    bool is_narrowed = false;
+    bool is_edited =
+        rule_edit_pass_on(set, change->rules, change->count, change->renaming);
 
     for (size_t i = 0; i < set->state.series.count; i++) {
         struct rule_series *series = &set->state.series.items[i];
@@ -97,11 +99,13 @@ static bool retire_series(struct rule_set *set,
             (fate->is_reworded && !series->is_placeholder &&
              rule_was_narrowed(rule,
                                rule_state_subject(&set->state, series)))) {
-            rule_series_retire(set, series, "the rule was changed or removed");
-            is_narrowed |= fate->successor != NULL;
+            rule_series_retire(set, series,
+                               fate->successor != NULL ? RULE_CHANGED_WORDS
+                                                       : RULE_REMOVED_WORDS);
+            is_edited |= fate->successor != NULL;
         }
     }
-    return is_narrowed;
+    return is_edited;
 }
 
 static void update_rules(struct rule_set *set,
@@ -184,11 +188,7 @@ static void apply_rule_change(struct rule_set *set,
     }
     update_rules(set, change);
     move_rules(set, change);
-    for (size_t i = 0; i < set->rules.count; i++) {
-        if (set->rules.items[i].is_new) {
-            rule_set_adopt_series(set, set->rules.items[i].setting->name);
-        }
-    }
+    rule_set_adopt_series(set);
     rule_bind_streams(set);
     rule_class_prune(set);
     rule_watch_open(set, set->hook);
@@ -196,9 +196,10 @@ static void apply_rule_change(struct rule_set *set,
 }
 
 bool rule_set_change(struct rule_set *set, const struct settings *settings,
-                     struct hook *hook, const struct rule_setting *listed) {
+                     struct hook *hook, const struct rule_setting *listed,
+                     const struct rule_renaming *renaming) {
     const struct rule_setting *each;
-    struct rule_change change = {0};
+    struct rule_change change = {.renaming = renaming};
     size_t count = 0;
     bool is_possible;
 

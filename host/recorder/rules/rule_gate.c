@@ -160,6 +160,11 @@ static enum gate_state find_state(struct rule_set *set,
         return GATE_OPEN;
     }
     partner = rule_partner_find(set, series);
+    /* An edit may have added the condition, whose values are yet to be read. */
+    if (partner == NULL && series->phase == RULE_FIRING &&
+        !series->rule->is_scanned && set->hook != NULL) {
+        return GATE_OPEN;
+    }
     return partner != NULL ? find_partner_state(partner->gate, time_ms, next_ms)
                            : GATE_UNPAIRED;
 }

@@ -171,6 +171,25 @@ bool rule_names_stream(const struct rule_set *set, const struct rule *rule,
     return rule_setting_names_stream(rule->setting, set->directory, stream);
 }
 
+bool rule_selects_subject(const struct rule_set *set,
+                          const struct rule_setting *setting,
+                          struct rule_subject subject) {
+    const char *field = find_field(setting, set->directory, subject.stream);
+    const struct qres_cell key = rule_series_tags(subject);
+    const struct qres_cell name = {
+        (const uint8_t *)subject.series,
+        (size_t)(incident_find_device(subject.series) - subject.series)};
+
+    /* A rule without a field has one series for the stream, or each device. */
+    return field != NULL && (field[0] == '\0') == (name.size == 0) &&
+           (name.size != 0 ||
+            setting->selector.has_braces == (subject.series[0] != '\0')) &&
+           name_pattern_matches(field, name) &&
+           series_selector_has_device(
+               &setting->selector, key,
+               display_names_class(set->names, subject.stream, key));
+}
+
 /* Quotes do not change the fingerprint. */
 bool rule_was_narrowed(const struct rule *rule, struct rule_subject subject) {
     return has_literal_star(&rule->setting->selector) &&
@@ -360,6 +379,7 @@ struct rule_series *rule_claim_series(struct rule_set *set, struct rule *rule,
     } else if (series->rule == NULL) {
         series->rule = rule;
         series->owner = set->owner;
+        series->node = (rule->first != NULL ? rule->first : rule)->node;
         rule->counts[RULE_OK]++;
     }
     return series != NULL && rule_gate_claim(series) ? series : NULL;

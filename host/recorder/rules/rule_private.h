@@ -65,8 +65,8 @@ void rule_upgrade_events(struct hook *hook, const struct qres_buffer *text);
 bool rule_set_take_state(struct rule_set *set, const struct settings *settings,
                          struct hook *hook);
 
-/* Restores or ends the series that another recorder left under that rule. */
-void rule_set_adopt_series(struct rule_set *set, const char *name);
+/* Restores or ends the kept series whose names are now those of rules. */
+void rule_set_adopt_series(struct rule_set *set);
 
 /* When a rule, or the hidden rule of its second condition, began to apply. */
 static inline int64_t rule_start_s(const struct rule_set *set,
@@ -74,6 +74,21 @@ static inline int64_t rule_start_s(const struct rule_set *set,
     rule = rule->first != NULL ? rule->first : rule;
     return rule->added_s != 0 ? rule->added_s : set->start_s;
 }
+
+/* ==== Edited rules (rule_edit.c) ========================================== */
+
+#define RULE_CHANGED_WORDS "the rule was changed"
+#define RULE_REMOVED_WORDS "the rule was removed"
+
+/*
+ * Takes the series of the rules that were renamed or edited into one of
+ * `rules`. Those that continue are kept as foreign series of the new rule, and
+ * the others are retired. Returns whether there were any.
+ */
+bool rule_edit_pass_on(struct rule_set *set, struct rule *rules, size_t count,
+                       const struct rule_renaming *renaming);
+/* Gives a node to each rule that has not inherited one. */
+void rule_edit_assign_nodes(struct rule_set *set);
 
 /* ==== Matching (rule_match.c) ============================================= */
 
@@ -98,6 +113,10 @@ struct rule_binding *rule_find_binding(struct rule_set *set, const char *stream,
 void rule_note_match(struct rule *rule, enum rule_match match);
 bool rule_names_stream(const struct rule_set *set, const struct rule *rule,
                        const char *stream);
+/* Whether its selector selects a series, which may be another rule's. */
+bool rule_selects_subject(const struct rule_set *set,
+                          const struct rule_setting *setting,
+                          struct rule_subject subject);
 /* Whether only a * that has since been quoted can have matched the subject. */
 bool rule_was_narrowed(const struct rule *rule, struct rule_subject subject);
 

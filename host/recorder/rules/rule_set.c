@@ -38,8 +38,7 @@ void rule_set_repeat(struct rule_set *set, const struct alert_key *key) {
         }
         if (key->node == 0 && series->loss == LOSS_REPORTED) {
             rule_readings_notify(set, series, "");
-        } else if (series->phase == RULE_FIRING &&
-                   alert_hash(0, subject.rule) == key->node) {
+        } else if (series->phase == RULE_FIRING && series->node == key->node) {
             series->is_reported = false;
             series->quota.count = 0;
             rule_state_touch(&set->state, series);
@@ -133,16 +132,20 @@ static void end_stale_alert(void *context, struct alert *alert) {
 static void restore_series(struct rule_set *set, struct rule_series *series) {
     struct rule_subject subject = rule_state_subject(&set->state, series);
     bool is_foreign = has_other_owner(set, series);
+    bool is_narrowed = false;
 
     for (struct rule *rule = rule_set_next(set, NULL); rule != NULL;
          rule = rule_set_next(set, rule)) {
         const struct rule_setting *setting = rule->setting;
 
         is_foreign &= strcmp(setting->name, subject.rule) != 0;
+        is_narrowed |= setting->fingerprint == subject.fingerprint;
         if (setting->fingerprint == subject.fingerprint &&
             (series->is_placeholder || !rule_was_narrowed(rule, subject))) {
             series->owner = set->owner;
+            series->is_foreign = false;
             series->rule = rule;
+            (rule->first != NULL ? rule->first : rule)->node = series->node;
             (void)rule_gate_claim(series);
             series->rule->counts[series->phase]++;
             series->rule->lost_count += series->loss != LOSS_NONE;
@@ -159,23 +162,23 @@ static void restore_series(struct rule_set *set, struct rule_series *series) {
     }
     series->is_foreign = is_foreign;
     if (!is_foreign) {
-        rule_series_retire(set, series, "the rule was changed or removed");
+        rule_series_retire(
+            set, series, is_narrowed ? RULE_CHANGED_WORDS : RULE_REMOVED_WORDS);
     }
 }
 
-void rule_set_adopt_series(struct rule_set *set, const char *name) {
+void rule_set_adopt_series(struct rule_set *set) {
     bool is_found = false;
 
     for (size_t i = 0; i < set->state.series.count; i++) {
         struct rule_series *series = &set->state.series.items[i];
 
-        if (series->is_foreign &&
-            strcmp(rule_state_subject(&set->state, series).rule, name) == 0) {
-            series->is_foreign = false;
+        if (series->is_foreign) {
             restore_series(set, series);
-            is_found = true;
+            is_found |= !series->is_foreign;
         }
     }
+    rule_edit_assign_nodes(set);
     if (is_found) {
         rule_state_sweep(&set->state);
     }
@@ -205,9 +208,13 @@ static void restore_state(struct rule_set *set, const char *path) {
     qres_buffer_free(&text);
     read_state(&set->state, path);
     note_downtime(&set->state, set->start_s);
+    (void)rule_edit_pass_on(set, set->rules.items, set->rules.count, NULL);
     for (size_t i = 0; i < set->state.series.count; i++) {
-        restore_series(set, &set->state.series.items[i]);
+        if (set->state.series.items[i].node != 0) {
+            restore_series(set, &set->state.series.items[i]);
+        }
     }
+    rule_edit_assign_nodes(set);
     set->state.directory = set->hook->alerts.state;
     set->state.hook = set->hook;
     rule_state_sweep(&set->state);

@@ -88,6 +88,7 @@ struct rule_probe {
 struct rule_series {
     struct rule *rule; /* NULL: rule_state_sweep() removes it, unless foreign */
     uint64_t owner;    /* identifies its recorder */
+    uint64_t node;     /* in the key of its alerts; 0: an edit has removed it */
     enum rule_phase phase;
     enum rule_loss loss;
     bool is_foreign;     /* it is only kept for that recorder */
@@ -228,6 +229,7 @@ struct tag_index {
 
 struct rule {
     const struct rule_setting *setting;
+    uint64_t node; /* for its new series; it outlasts a rename */
     uint32_t counts[RULE_PHASE_COUNT]; /* of series */
     uint32_t lost_count;               /* of those, without readings */
     uint64_t fired_count;              /* in this run */
@@ -371,14 +373,20 @@ const char *rule_set_worst(struct rule_set *set, const struct alert_key *key,
 
 /* ---- rule_change.c ------------------------------------------------------ */
 
+struct rule_renaming {
+    const char *from;
+    const char *to;
+};
+
 /*
  * Makes a running recorder run the configured rules of `settings`, and the list
  * `listed` in place of the dashboard's. The caller frees the former rules
  * afterwards. Returns false, and keeps those, without memory or if another
- * recorder has the lock.
+ * recorder has the lock. `renaming` may be NULL.
  */
 bool rule_set_change(struct rule_set *set, const struct settings *settings,
-                     struct hook *hook, const struct rule_setting *listed);
+                     struct hook *hook, const struct rule_setting *listed,
+                     const struct rule_renaming *renaming);
 
 /* Whether a change requires a call of rule_scan_start() now. */
 static inline bool rule_set_needs_scan(const struct rule_set *set) {

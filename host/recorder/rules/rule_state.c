@@ -371,6 +371,11 @@ static void print_series(struct rule_state *state, struct rule_series *series,
     print_gap(state, series->gap_s);
     print_uploads(state, series);
     rule_gate_print(state, series, is_complete);
+    if (series->node != alert_hash(0, subject.rule)) {
+        state->needs_rewrite |=
+            state_file_print(&state->records, "node\t%" PRIu64 "\n",
+                             series->node) != QRES_OK;
+    }
     series->is_unknown_saved = series->unknown_s != 0;
 }
 
@@ -396,6 +401,7 @@ static struct rule_series *parse_series(struct rule_state *state, char *text) {
     subject.rule = fields[1];
     subject.stream = fields[2];
     subject.series = fields[3];
+    read.node = alert_hash(0, subject.rule);
     read.phase = (enum rule_phase)(flags / 4);
     read.is_reported = (flags & 2) != 0;
     read.is_withheld = read.is_backlog = read.is_late = (flags & 1) != 0;
@@ -461,6 +467,8 @@ void rule_state_parse(struct rule_state *state,
         } else if (strcmp(line, "uploads") == 0 && series != NULL) {
             parse_uploads(series, fields[1]);
             previous = series;
+        } else if (strcmp(line, "node") == 0 && series != NULL) {
+            (void)scalar_read_unsigned(qres_cell_of(fields[1]), &series->node);
         } else if (series != NULL &&
                    rule_gate_parse(state, series, line, fields[1])) {
             previous = series;
