@@ -435,6 +435,17 @@ bool qresd_must_keep_recording(const struct qresd_options *options) {
     return has_rows && !options->test && !options->check_notifications;
 }
 
+static bool vet_rules(const struct settings *settings,
+                      char reason[REASON_SIZE]) {
+    char *state =
+        settings->rules != NULL ? state_folder(settings->state) : NULL;
+    bool is_valid =
+        state == NULL || rule_watch_vet(settings, state, reason, REASON_SIZE);
+
+    free(state);
+    return is_valid;
+}
+
 static bool complete_settings(const struct qresd_options *options,
                               char reason[REASON_SIZE]) {
     struct settings *settings = options->settings;
@@ -456,6 +467,7 @@ static bool complete_settings(const struct qresd_options *options,
     }
     /* Maintenance opens no socket, and must work without a name server. */
     return settings_check(settings, reason) &&
+           (options->tend || vet_rules(settings, reason)) &&
            predictive_input_check(settings, !options->tend && !options->show,
                                   reason) &&
            (options->tend || settings_check_addresses(settings, reason)) &&

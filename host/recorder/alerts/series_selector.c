@@ -10,6 +10,7 @@
 
 #include "databases.h"
 #include "recorder_alerts.h"
+#include "state_file.h"
 #include "store_row.h"
 
 /* ---- parsing ------------------------------------------------------------ */
@@ -72,14 +73,18 @@ static const char *parse_tags(struct series_selector *selector,
                               struct word_reader *reader) {
     while (!word_reader_skip(reader, "}")) {
         struct selector_tag *tag = &selector->tags[selector->tag_count];
+        bool is_rest;
 
         if (selector->tag_count == SELECTOR_TAG_MAX) {
             return "select at most 16 tags";
         }
-        if (selector->tag_count++ != 0 && !word_reader_skip(reader, ",")) {
+        if ((selector->tag_count != 0 || selector->is_exact) &&
+            !word_reader_skip(reader, ",")) {
             return "expected } after the tags";
         }
+        is_rest = reader->at[strspn(reader->at, WORD_BLANKS)] == '*';
         tag->name = qres_cell_of(word_reader_take(reader, "=,}!"));
+        is_rest &= tag->name.size == 1;
         tag->is_class = qres_cell_is(tag->name, "device_class");
         selector->has_class |= tag->is_class;
         tag->is_negated = word_reader_skip(reader, "!");
@@ -92,6 +97,10 @@ static const char *parse_tags(struct series_selector *selector,
             reader->hash = alert_hash(reader->hash, "!");
         }
         tag->pattern = take_pattern(reader, ",}");
+        /* With any other value, * is the name of a tag. */
+        is_rest &= !tag->is_negated && tag->pattern[0] == '\0';
+        selector->is_exact |= is_rest;
+        selector->tag_count += !is_rest;
     }
     return NULL;
 }
@@ -144,27 +153,55 @@ bool name_pattern_matches(const char *pattern, struct qres_cell name) {
     return *pattern == '\0';
 }
 
-/* A pattern covers a measurement in all databases, unless it has an @. */
-static bool names_stream(const char *typed, const char *state,
+/* For MEASUREMENT@DATABASE and MEASUREMENT@DATABASE@POLICY, as patterns. */
+static bool names_database(const char *typed, const char *state,
+                           const char *stream, const char *measurement) {
+    struct stream_owner owner;
+
+    (void)stream_owner_read(state, stream, &owner, &(struct fault){0});
+    return owner.database[0] != '\0' &&
+           (name_pattern_matches(typed,
+                                 qres_cell_of(STATE_PATH("%s@%s", measurement,
+                                                         owner.database))) ||
+            name_pattern_matches(
+                typed, qres_cell_of(STATE_PATH("%s@%s@%s", measurement,
+                                               owner.database, owner.policy))));
+}
+
+/* A name covers a measurement in all databases, unless it has an @. */
+static bool names_stream(const struct series_selector *selector,
+                         const char *typed, const char *state,
                          const char *stream) {
+    const bool has_at = strchr(typed, '@') != NULL;
     char usual[STREAM_NAME_SIZE];
+    char measurement[STREAM_NAME_SIZE];
     char name[STREAM_NAME_SIZE];
 
-    if (strchr(typed, PATTERN_ANY) == NULL) {
-        return database_names_stream(state, typed, stream);
-    }
     stream_case_usual(stream, usual);
-    if (strchr(typed, '@') != NULL) {
-        (void)stream_name_unescape(usual, name);
-    } else {
-        (void)stream_name_measurement(usual, name);
+    (void)stream_name_measurement(usual, measurement);
+    if (has_at && !selector->is_one_stream && !stream_name_is_internal(usual) &&
+        names_database(typed, state, stream, measurement)) {
+        return true;
     }
-    return name_pattern_matches(typed, qres_cell_of(name));
+    if (strchr(typed, PATTERN_ANY) != NULL) {
+        (void)stream_name_unescape(usual, name);
+        return name_pattern_matches(typed,
+                                    qres_cell_of(has_at ? name : measurement));
+    }
+    if (database_names_stream(state, typed, stream)) {
+        return true;
+    }
+    if (selector->is_one_stream || strchr(usual, '@') == NULL ||
+        stream_name_is_internal(usual)) {
+        return false;
+    }
+    usual[strcspn(usual, "@")] = '\0';
+    return strcmp(typed, measurement) == 0 || strcmp(typed, usual) == 0;
 }
 
 bool series_selector_is_stream(const struct series_selector *selector,
                                const char *state, const char *stream) {
-    return names_stream(selector->target, state, stream);
+    return names_stream(selector, selector->target, state, stream);
 }
 
 /* Names may contain the separator, so each one in the target is tried. */
@@ -180,7 +217,7 @@ const char *series_selector_field(const struct series_selector *selector,
         /* In *.door:value, the wildcard alone would match every stream. */
         splits_at_dots &= !has_colon || target[at - 1] != PATTERN_ANY;
         if ((target[at] == ':' || (target[at] == '.' && splits_at_dots)) &&
-            names_stream(typed, state, stream)) {
+            names_stream(selector, typed, state, stream)) {
             return target + at + 1 + strspn(target + at + 1, " ");
         }
     }
@@ -194,6 +231,25 @@ struct qres_cell selector_tag_value(const struct selector_tag *tag,
     struct qres_cell value = series_key_value(reader, key, tag->name);
 
     return value.size == 0 && tag->is_class ? device_class : value;
+}
+
+static bool has_other_tags(const struct series_selector *selector,
+                           struct qres_cell key) {
+    struct series_key_reader reader;
+    struct series_tag tag;
+
+    for (reader.rest = key; series_key_next(&reader, &tag);) {
+        size_t i = 0;
+
+        while (i < selector->tag_count &&
+               !qres_cell_same(selector->tags[i].name, tag.name)) {
+            i++;
+        }
+        if (i == selector->tag_count && tag.value.size != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool series_selector_has_device(const struct series_selector *selector,
@@ -213,7 +269,7 @@ bool series_selector_has_device(const struct series_selector *selector,
             return false;
         }
     }
-    return true;
+    return !selector->is_exact || !has_other_tags(selector, key);
 }
 
 bool series_selector_matches(const struct series_selector *selector,

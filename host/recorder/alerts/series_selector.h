@@ -2,7 +2,8 @@
  * series_selector.h: selects series by STREAM:FIELD{TAG=VALUE}, with patterns.
  *
  * Module: recorder/alerts. Spec: spec/alerts.md 7.1. The field and the tags are
- * optional. A * without quotes or a backslash stands for any text.
+ * optional. A * without quotes or a backslash stands for any text or, as the
+ * name of a tag, for all other tags.
  */
 #ifndef QRES_HOST_SERIES_SELECTOR_H
 #define QRES_HOST_SERIES_SELECTOR_H
@@ -44,6 +45,8 @@ struct series_selector {
     } tags[SELECTOR_TAG_MAX];
     size_t tag_count;
     bool has_braces;
+    bool is_exact;      /* it has *="", so a device has no further tags */
+    bool is_one_stream; /* a plain name does not cover other databases */
     bool has_class; /* a tag is device_class, which an attribute can supply */
 };
 

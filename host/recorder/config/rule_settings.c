@@ -87,6 +87,29 @@ static const char *parse_selector(struct rule_setting *rule,
                : "expected a name, a colon and STREAM:FIELD" EXAMPLE;
 }
 
+/* A time of day, a URL and a hardware address are not selectors. */
+static bool looks_like_selector(const struct rule_setting *rule,
+                                const char *typed) {
+    const char *text = rule->limit_text;
+    const char *target = rule->selector.target;
+    const size_t size = strcspn(text, "{");
+    const size_t colon = strcspn(text, ":{");
+    const size_t dot = strcspn(text, ".");
+
+    if (typed[0] == '"' || typed[0] == '\'' ||
+        strncmp(typed, text, size) != 0) {
+        return false;
+    }
+    if (colon < size) {
+        return colon != 0 && strchr("0123456789/{", text[colon + 1]) == NULL &&
+               memchr(text + colon + 1, ':', size - colon - 1) == NULL;
+    }
+    /* STREAM.FIELD is also the form of a version or a host name. */
+    return dot != 0 && dot + 1 < size &&
+           (text[size] == '{' ||
+            (strncmp(text, target, dot) == 0 && strcspn(target, ":.@") == dot));
+}
+
 static const char *parse_comparison(struct rule_setting *rule,
                                     struct word_reader *reader) {
     static const struct rule_operator operators[] = {
@@ -97,6 +120,7 @@ static const char *parse_comparison(struct rule_setting *rule,
         {"!=", "not ", RULE_BELOW | RULE_ABOVE, true},
         {"==", "", RULE_EQUAL, true},
         {"=", "", RULE_EQUAL, true}};
+    const char *typed;
 
     for (size_t i = 0; i < sizeof operators / sizeof operators[0]; i++) {
         if (rule->comparison == NULL &&
@@ -109,8 +133,14 @@ static const char *parse_comparison(struct rule_setting *rule,
                "series" EXAMPLE;
     }
     reader->hash = alert_hash(reader->hash, rule->comparison->phrase);
+    typed = reader->at + strspn(reader->at, WORD_BLANKS);
     rule->limit_text = word_reader_take(reader, WORD_BLANKS);
     rule->limit = device_message_value(qres_cell_of(rule->limit_text));
+    rule->is_limit_selector =
+        !value_is_number(&rule->limit) && looks_like_selector(rule, typed);
+    if (!rule->comparison->is_for_states && rule->is_limit_selector) {
+        return RULE_SELECTOR_REMEDY;
+    }
     if (!rule->comparison->is_for_states && !value_is_number(&rule->limit)) {
         return "expected a number such as -15.5, without a unit; compare "
                "states with = or !=";

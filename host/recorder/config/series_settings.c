@@ -137,6 +137,7 @@ static const char *parse_series_setting(struct series_setting *setting) {
     const char *remedy =
         series_selector_parse(&setting->selector, &reader, "=" WORD_BLANKS);
 
+    setting->selector.is_one_stream = true;
     if (strstr(setting->text, "\xc2\xa0") != NULL) {
         return "replace the no-break spaces with ordinary ones";
     }

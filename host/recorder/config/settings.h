@@ -314,6 +314,7 @@ struct rule_setting {
     bool is_no_data; /* it has a duration, but no limit */
     const struct rule_operator *comparison;
     const char *limit_text;
+    bool is_limit_selector; /* that is not quoted, and looks like a selector */
     struct series_value limit; /* a number or a string */
     struct series_value clear; /* replaces the limit while it fires */
     const char *duration_text; /* or NULL */
@@ -329,6 +330,10 @@ struct rule_setting {
     bool is_from_dashboard; /* such rules follow the others in the list */
     char text[];
 };
+
+#define RULE_SELECTOR_REMEDY                                                   \
+    "a rule cannot compare two series; write their difference with a "         \
+    "continuous query and check that, or quote the value if it is text"
 
 /* Returns a list of one rule, or else NULL and the remedy for the error. */
 struct rule_setting *rule_setting_parse(const char *text, const char **remedy);

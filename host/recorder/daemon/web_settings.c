@@ -3,10 +3,13 @@
  *
  * Module: recorder/daemon. Spec: spec/dashboard_settings.md.
  */
+#include "directories.h"
 #include "change_notes.h"
+#include "day_files.h"
 #include "recorder_daemon_private.h"
 #include "series_settings.h"
 #include "state_file.h"
+#include "stream_case.h"
 #include "target_names.h"
 #include "wall_clock.h"
 
@@ -71,6 +74,40 @@ static void write_named_devices(struct json *json,
     json_close(json, ']');
 }
 
+/* The plain names that a rule would also apply to other databases. */
+static void write_plain_streams(struct json *json, const char *state) {
+    struct name_table written = {0};
+    struct dir_list streams;
+
+    json_open(json, "plain_streams", '[');
+    (void)archive_list_streams(&streams, state);
+    for (const char *each; (each = dir_list_next(&streams)) != NULL;) {
+        const uint32_t count = written.count;
+        char plain[STREAM_NAME_SIZE];
+        char shown[STREAM_NAME_SIZE];
+        struct stream_owner owner;
+
+        stream_case_usual(each, shown);
+        if (strchr(shown, '@') == NULL || !stream_name_is_stored(each) ||
+            !database_resolve_stream(
+                state, STATE_PATH("%.*s", (int)strcspn(shown, "@"), shown),
+                plain) ||
+            name_table_add(&written, qres_cell_of(plain)) != count) {
+            continue;
+        }
+        (void)stream_owner_read(state, plain, &owner, &(struct fault){0});
+        stream_name_list(state, plain, shown);
+        json_open(json, NULL, '{');
+        json_text(json, "stream", shown);
+        json_text(json, "database", owner.database);
+        json_text(json, "policy", owner.policy);
+        json_close(json, '}');
+    }
+    dir_list_close(&streams);
+    name_table_free(&written);
+    json_close(json, ']');
+}
+
 static void write_targets(struct json *json, const struct settings *settings,
                           const struct notify_queue *queue) {
     json_open(json, "targets", '[');
@@ -99,6 +136,7 @@ void web_write_dashboard_settings(const struct web_call *call,
 
     write_all_rules(json, dashboard);
     write_named_devices(json, dashboard);
+    write_plain_streams(json, dashboard->state);
     write_targets(json, dashboard->settings, &dashboard->notifier->queue);
     json_text(json, "time_zone", rule_schedule_zone(zone));
     json_bool(json, "is_read_only", dashboard->settings->http_read_only);
@@ -220,6 +258,7 @@ static struct rule_setting *read_rule(const struct web_call *call,
                                       struct dashboard_record *record) {
     struct rule_setting *rule;
     char problem[REASON_SIZE];
+    char refusal[HOOK_TEXT_SIZE];
 
     *record = (struct dashboard_record){
         DASHBOARD_RULE,
@@ -230,8 +269,11 @@ static struct rule_setting *read_rule(const struct web_call *call,
     }
     rule = dashboard_settings_parse_rule(call->web->config.dashboard, record,
                                          problem);
-    if (problem[0] != '\0') {
-        http_refuse(call->exchange, 400, "invalid", problem);
+    if (problem[0] != '\0' ||
+        rule_find_refusal(rule, call->web->config.status->state, refusal) !=
+            NULL) {
+        http_refuse(call->exchange, 400, "invalid",
+                    problem[0] != '\0' ? problem : refusal);
         rule_setting_free_list(rule);
         return NULL;
     }

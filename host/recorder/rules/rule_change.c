@@ -203,7 +203,7 @@ bool rule_set_change(struct rule_set *set, const struct settings *settings,
     size_t count = 0;
     bool is_possible;
 
-    set->usual_targets = settings->notify_to;
+    rule_set_configure(set, settings);
     for (each = settings->rules; each != NULL; each = each->next) {
         count += !each->is_from_dashboard;
     }

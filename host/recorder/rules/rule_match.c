@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "analysis_hourly.h"
+#include "databases.h"
 #include "device_message.h"
 #include "rule_gate_private.h"
 #include "settings.h"
@@ -21,7 +22,7 @@ void rule_note_match(struct rule *rule, enum rule_match match) {
         rule->match = match;
         rule->near = (struct near_word){0};
         rule->near_tries = 0;
-        rule->has_warned &= rule->is_overfull;
+        rule->has_warned = false;
     }
 }
 
@@ -107,10 +108,6 @@ static const char *explain_selector(const struct rule *rule,
         ("the field has had no value of this type; check the sensor and the "
          "rule's value")};
 
-    if (rule->is_overfull) {
-        return "some series are not checked, because all rules together cover "
-               "200,000; select fewer with tags";
-    }
     if (rule->match == MATCH_VALUE ||
         (rule->match != MATCH_FIELD && rule_count_series(rule) != 0)) {
         return NULL;
@@ -197,41 +194,13 @@ bool rule_was_narrowed(const struct rule *rule, struct rule_subject subject) {
            strstr(subject.stream, "%2A") == NULL;
 }
 
-static bool has_rule_for(const struct rule_set *set, const char *stream,
-                         const char *field) {
-    for (size_t i = 0; i < set->rules.count; i++) {
-        const char *other =
-            find_field(set->rules.items[i].setting, set->directory, stream);
+static uint32_t read_database(const struct rule_set *set, const char *stream) {
+    struct stream_owner owner;
 
-        if (other != NULL && strcmp(other, field) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A rule on `meter` seems to cover `meter@garage@autogen`, but does not. */
-static void warn_of_other_database(const struct rule_set *set,
-                                   const struct rule_setting *setting,
-                                   const char *stream) {
-    char plain[STREAM_NAME_SIZE];
-    char measurement[STREAM_NAME_SIZE];
-    const char *field;
-
-    if (strchr(stream, '@') == NULL ||
-        strchr(setting->selector.target, '@') != NULL) {
-        return;
-    }
-    (void)snprintf(plain, sizeof plain, "%.*s", (int)strcspn(stream, "@"),
-                   stream);
-    field = find_field(setting, set->directory, plain);
-    if (field != NULL && !has_rule_for(set, stream, field)) {
-        (void)stream_name_measurement(stream, measurement);
-        news("%s: warning: rule %s does not check this stream, which is in "
-             "another database or retention policy; add a rule for %s, or "
-             "write the stream as %s* to check all of them",
-             stream, setting->name, stream, measurement);
-    }
+    (void)stream_owner_read(set->directory, stream, &owner, &(struct fault){0});
+    return owner.database[0] != '\0'
+               ? (uint32_t)alert_hash(0, owner.database) | 1
+               : 0;
 }
 
 static uint32_t bind_stream(struct rule_set *set, const char *stream) {
@@ -253,8 +222,6 @@ static uint32_t bind_stream(struct rule_set *set, const char *stream) {
                 rule, qres_cell_of(field), strchr(field, PATTERN_ANY) != NULL,
                 false};
             rule_note_match(rule, MATCH_STREAM);
-        } else if (set->hook != NULL) { /* not in a scan of stored rows */
-            warn_of_other_database(set, rule->setting, stream);
         }
         suggest_name(rule, MATCH_NOTHING, typed, qres_cell_of(stream));
     }
@@ -285,6 +252,47 @@ struct rule_binding *rule_find_binding(struct rule_set *set, const char *stream,
         }
     }
     return NULL;
+}
+
+/* A hash of its name; 0 for a shared stream. */
+static uint32_t find_database(struct rule_set *set, const char *stream) {
+    uint32_t number =
+        name_table_find(&set->database_streams, qres_cell_of(stream));
+
+    if (number == NAME_NONE && ARRAY_RESERVE(&set->databases, 1) == QRES_OK &&
+        (number = name_table_add(&set->database_streams,
+                                 qres_cell_of(stream))) != NAME_NONE) {
+        set->databases.items[set->databases.count++] =
+            read_database(set, stream);
+    }
+    return number != NAME_NONE ? set->databases.items[number] : 0;
+}
+
+/* Whether only the default of all databases makes it select the stream. */
+static bool is_implied(const struct rule_setting *setting, const char *stream) {
+    const char *target = setting->selector.target;
+    const char any[] = {'@', PATTERN_ANY, '\0'};
+
+    return strchr(stream, '@') != NULL &&
+           strcspn(target, any) >= strcspn(target, ":");
+}
+
+enum rule_kinship rule_relate_streams(struct rule_set *set,
+                                      const struct rule_setting *setting,
+                                      const char *first, const char *second) {
+    const uint32_t own = find_database(set, first);
+    const uint32_t other = find_database(set, second);
+
+    if (own == other) {
+        return strcmp(first, second) == 0 ? KIN_STREAM : KIN_DATABASE;
+    }
+    if (own == 0 || other == 0 ||
+        strchr(setting->second->selector.target, '@') != NULL) {
+        return KIN_SHARED;
+    }
+    return is_implied(setting, first) || is_implied(setting->second, second)
+               ? KIN_NONE
+               : KIN_REMOTE;
 }
 
 void rule_bind_streams(struct rule_set *set) {
@@ -373,10 +381,7 @@ struct rule_series *rule_claim_series(struct rule_set *set, struct rule *rule,
                                          rule->setting->name, stream, label};
     struct rule_series *series = rule_state_claim(&set->state, &subject);
 
-    if (series == NULL) {
-        rule->has_warned &= rule->is_overfull;
-        rule->is_overfull = true;
-    } else if (series->rule == NULL) {
+    if (series != NULL && series->rule == NULL) {
         series->rule = rule;
         series->owner = set->owner;
         series->node = (rule->first != NULL ? rule->first : rule)->node;

@@ -11,7 +11,9 @@
 #include "rule_gate_private.h"
 #include "settings.h"
 
-#define SCORE_SAME_TAGS  (UINT_MAX / 2)
+#define SCORE_SAME_TAGS  (1U << 20)
+#define SCORE_NEAR       (1U << 30) /* not in another database */
+#define SOLE_SEARCH_MAX  64    /* second series, of which one may be near */
 #define DELAY_MAX_S      86400 /* a longer one is the error of a clock */
 #define START_GRACE_S    10    /* for the partner's stored or retained value */
 #define UNPAIRED_AFTER_S 60    /* a new device sends its series one by one */
@@ -145,6 +147,14 @@ void rule_partner_forget(struct rule *rule) {
 
 /* ---- pairing ------------------------------------------------------------ */
 
+static enum rule_kinship relate_series(struct rule_set *set,
+                                       const struct rule_series *series,
+                                       const struct rule_series *second) {
+    return rule_relate_streams(set, series->rule->setting,
+                               rule_state_subject(&set->state, series).stream,
+                               rule_state_subject(&set->state, second).stream);
+}
+
 /* Spares a large fleet the comparison of every pair. */
 static bool pair_by_name(struct rule_set *set, struct rule_series *series) {
     const struct rule *rule = series->rule;
@@ -161,6 +171,7 @@ static bool pair_by_name(struct rule_set *set, struct rule_series *series) {
     subject.series = label;
     found = rule_state_find(&set->state, &subject);
     if (size >= SERIES_LABEL_SIZE || found == NULL || found->rule == NULL ||
+        relate_series(set, series, found) < KIN_DATABASE ||
         strchr(rule->setting->second->selector.target, PATTERN_ANY) != NULL) {
         return false;
     }
@@ -176,19 +187,19 @@ static void compare_second(struct rule_set *set, struct rule_series *series,
     const struct rule_series *second = &set->state.series.items[number];
     const struct qres_cell own = find_tags(set, series);
     const struct qres_cell tags = find_tags(set, second);
+    const enum rule_kinship kinship = relate_series(set, series, second);
     struct rule_gate *gate = series->gate;
     unsigned score =
         qres_cell_same(own, tags)
             ? SCORE_SAME_TAGS
             : score_tags(&series->rule->setting->second->selector, own, tags);
 
-    if (score == 0) {
+    if (score == 0 || kinship == KIN_NONE) {
         return;
     }
     /* Where each device has a stream, that decides between equals. */
-    score = 2 * score +
-            (strcmp(rule_state_subject(&set->state, second).stream,
-                    rule_state_subject(&set->state, series).stream) == 0);
+    score = (kinship != KIN_REMOTE) * SCORE_NEAR + (KIN_STREAM + 1) * score +
+            kinship;
     if (score >= gate->score) {
         gate->is_tied = score == gate->score;
         gate->score = score;
@@ -213,7 +224,7 @@ static void compare_seconds(struct rule_set *set, struct rule_series *series) {
     }
     for (size_t i = gate->examined;
          list.count == UINT32_MAX && i < rule->seconds.count &&
-         (can_differ || !gate->is_tied);
+         (can_differ || !gate->is_tied || gate->score < SCORE_NEAR);
          i++) {
         compare_second(set, series, i);
     }
@@ -277,6 +288,28 @@ static void list_new_series(struct rule_set *set) {
     }
 }
 
+/* The only second series that its database can use, unless that is owned. */
+static struct rule_series *find_sole_second(struct rule_set *set,
+                                            const struct rule_series *series) {
+    const struct u32_array *seconds = &series->rule->seconds;
+    struct rule_series *sole = NULL;
+
+    for (size_t i = 0; seconds->count <= SOLE_SEARCH_MAX && i < seconds->count;
+         i++) {
+        struct rule_series *second =
+            &set->state.series.items[seconds->items[i]];
+
+        if (relate_series(set, series, second) == KIN_NONE) {
+            continue;
+        }
+        if (sole != NULL || second->gate->is_owned) {
+            return NULL;
+        }
+        sole = second;
+    }
+    return sole;
+}
+
 struct rule_series *rule_partner_find(struct rule_set *set,
                                       struct rule_series *series) {
     const struct rule_gate *gate = series->gate;
@@ -292,9 +325,8 @@ struct rule_series *rule_partner_find(struct rule_set *set,
     if (gate->best != 0) {
         partner =
             gate->is_tied ? NULL : &set->state.series.items[gate->best - 1];
-    } else if (series->rule->seconds.count == 1) {
-        partner = &set->state.series.items[series->rule->seconds.items[0]];
-        partner = partner->gate->is_owned ? NULL : partner;
+    } else {
+        partner = find_sole_second(set, series);
     }
     if (partner == NULL || partner->rule == NULL) {
         return NULL;
@@ -315,7 +347,8 @@ static void note_unpaired(const struct rule_set *set,
         series->rule->setting->second->text,
         series->gate->is_tied
             ? "fit its tags equally well; select one with {TAG=VALUE}"
-            : "has its tags; check that its device sends that field, or "
+            : "has its tags and its database; check that its device sends that "
+              "field, or "
               "select one series with {TAG=VALUE}");
     series->rule->unpaired = strdup(text);
 }

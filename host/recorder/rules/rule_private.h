@@ -32,7 +32,7 @@ static inline struct qres_cell rule_series_tags(struct rule_subject subject) {
     return qres_cell_trim(qres_cell_of(device), "{", "}");
 }
 
-/* Adds a zeroed series if it is new. NULL beyond the limit or the memory. */
+/* Adds a zeroed series if it is new. NULL without memory. */
 struct rule_series *rule_state_claim(struct rule_state *state,
                                      const struct rule_subject *subject);
 /* NULL if it is unknown. */
@@ -64,6 +64,11 @@ void rule_upgrade_events(struct hook *hook, const struct qres_buffer *text);
 /* Locks and restores the state. False if another recorder has the lock. */
 bool rule_set_take_state(struct rule_set *set, const struct settings *settings,
                          struct hook *hook);
+
+/* Adds the saved series of a state directory. Logs a failure. */
+void rule_set_read_state(struct rule_state *state, const char *path);
+/* Takes over the settings that a reload can change. */
+void rule_set_configure(struct rule_set *set, const struct settings *settings);
 
 /* Restores or ends the kept series whose names are now those of rules. */
 void rule_set_adopt_series(struct rule_set *set);
@@ -102,7 +107,7 @@ struct rule_sample {
     bool meets_clear; /* it keeps a firing rule firing */
 };
 
-/* Finds or adds a series of the rule. NULL if there is no room. */
+/* Finds or adds a series of the rule. NULL without memory. */
 struct rule_series *rule_claim_series(struct rule_set *set, struct rule *rule,
                                       const char *stream, const char *label);
 /* Matches the known streams again, after the rules have changed. */
@@ -117,6 +122,17 @@ bool rule_names_stream(const struct rule_set *set, const struct rule *rule,
 bool rule_selects_subject(const struct rule_set *set,
                           const struct rule_setting *setting,
                           struct rule_subject subject);
+/* How close the stream of a second series is to that of a first one. */
+enum rule_kinship {
+    KIN_NONE,   /* another database has a measurement of the same name */
+    KIN_REMOTE, /* another database, which the rule may mean */
+    KIN_SHARED, /* one is in no database, or the rule names the second's */
+    KIN_DATABASE,
+    KIN_STREAM
+};
+enum rule_kinship rule_relate_streams(struct rule_set *set,
+                                      const struct rule_setting *setting,
+                                      const char *first, const char *second);
 /* Whether only a * that has since been quoted can have matched the subject. */
 bool rule_was_narrowed(const struct rule *rule, struct rule_subject subject);
 

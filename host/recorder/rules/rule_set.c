@@ -11,13 +11,14 @@
 #include "settings.h"
 #include "wall_clock.h"
 
-#define WARN_AFTER_S    60
-#define RETRY_TICKS     10
-#define EXPIRY_TICKS    600
-#define LOADING_MAX_S   60 /* restored rules wait so long for newer values */
-#define DOWNTIME_MIN_S  60 /* a shorter one counts as listening */
-#define LOSS_INTERVAL_S 10
-#define RUNNING_NOTE_S  3600 /* bounds the downtime after a crash */
+#define WARN_AFTER_S     60
+#define RETRY_TICKS      10
+#define EXPIRY_TICKS     600
+#define LOADING_MAX_S    60 /* restored rules wait so long for newer values */
+#define DOWNTIME_MIN_S   60 /* a shorter one counts as listening */
+#define LOSS_INTERVAL_S  10
+#define SERIES_USUAL_MAX 100000 /* files can exceed a smaller max-series */
+#define RUNNING_NOTE_S   3600   /* bounds the downtime after a crash */
 
 /* Follows all input. */
 static void on_check(uv_check_t *check) {
@@ -79,7 +80,7 @@ static bool has_other_owner(const struct rule_set *set,
            wall_clock_s() - series->seen_s <= ALERT_EXPIRY_S;
 }
 
-static void read_state(struct rule_state *state, const char *path) {
+void rule_set_read_state(struct rule_state *state, const char *path) {
     struct qres_buffer text = {0};
     struct fault fault = {0};
 
@@ -95,7 +96,7 @@ static bool is_all_foreign(const struct rule_set *set, const char *path) {
     struct rule_state state = {0};
     bool is_foreign;
 
-    read_state(&state, path);
+    rule_set_read_state(&state, path);
     is_foreign = state.series.count != 0;
     for (size_t i = 0; is_foreign && i < state.series.count; i++) {
         is_foreign = has_other_owner(set, &state.series.items[i]);
@@ -201,12 +202,12 @@ static void note_downtime(struct rule_state *state, int64_t start_s) {
 
 static void restore_state(struct rule_set *set, const char *path) {
     struct qres_buffer text = {0};
-    struct fault ignored = {0}; /* read_state() reports it */
+    struct fault ignored = {0}; /* rule_set_read_state() reports it */
 
     (void)state_file_read(path, &text, &ignored);
     rule_upgrade_events(set->hook, &text);
     qres_buffer_free(&text);
-    read_state(&set->state, path);
+    rule_set_read_state(&set->state, path);
     note_downtime(&set->state, set->start_s);
     (void)rule_edit_pass_on(set, set->rules.items, set->rules.count, NULL);
     for (size_t i = 0; i < set->state.series.count; i++) {
@@ -241,6 +242,13 @@ bool rule_set_can_lock(const struct rule_set *set, const char *state) {
     return lock != QRES_E_STATE;
 }
 
+void rule_set_configure(struct rule_set *set, const struct settings *settings) {
+    set->usual_targets = settings->notify_to;
+    /* A rule keeps a series for 30 days, long after it has left its place. */
+    set->series_max =
+        2 * (uint64_t)rule_max(settings->max_series, SERIES_USUAL_MAX);
+}
+
 bool rule_set_take_state(struct rule_set *set, const struct settings *settings,
                          struct hook *hook) {
     const char *state = hook->alerts.state;
@@ -256,7 +264,7 @@ bool rule_set_take_state(struct rule_set *set, const struct settings *settings,
     set->owner = settings_identify(settings);
     set->hook = hook;
     set->names = &hook->names;
-    set->usual_targets = settings->notify_to;
+    rule_set_configure(set, settings);
     set->late_after_s = settings_late_after_s(settings);
     set->sync_s = (int64_t)settings_sync_ms(settings) / 1000;
     set->start_s = set->ready_s = wall_clock_s();
@@ -458,6 +466,8 @@ void rule_set_close(struct rule_set *set) {
     }
     rule_gates_close(set);
     name_table_free(&set->streams);
+    name_table_free(&set->database_streams);
+    ARRAY_FREE(&set->databases);
     ARRAY_FREE(&set->binding_ends);
     ARRAY_FREE(&set->imports_s);
     ARRAY_FREE(&set->bindings);

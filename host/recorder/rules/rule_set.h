@@ -36,8 +36,6 @@ struct unset_clock;
  */
 
 #define RULE_STATE_PATH "%s/alerts/rules"
-#define RULE_SERIES_MAX 200000 /* of all rules together */
-#define RULE_SPARE_MAX  20000  /* further ones that meet their condition */
 #define RULE_VALUE_SIZE 40
 /* Precedes the worst value at the end of the text of a past alert. */
 #define RULE_WORST_WORDS ", worst value "
@@ -236,7 +234,6 @@ struct rule {
     enum rule_match match;
     struct near_word near; /* the stream or field that may be meant */
     unsigned near_tries;
-    bool is_overfull; /* a series found no room */
     bool has_placeholder;
     bool has_warned;
     bool is_scanned;     /* its stored values have been read */
@@ -290,6 +287,9 @@ struct rule_set {
     struct u32_array binding_ends; /* of each stream */
     ARRAY(int64_t) imports_s;      /* likewise: the last arrival of one; or 0 */
     ARRAY(struct rule_binding) bindings;
+    struct name_table database_streams;
+    struct u32_array databases;        /* of those streams, hashed; 0: none */
+    uint64_t series_max;               /* of each rule; 0: any number */
     const struct display_names *names; /* of device classes */
     uint32_t class_changes;            /* of those, that have been applied */
     struct name_table held_ids;
@@ -422,9 +422,18 @@ struct rule_window rule_find_window(const struct rule_set *set,
 
 #define RULES_LOCKED_CAUSE "rule:*"
 
-/* Why the rule may check more than is meant, and the remedy: `out`, or NULL. */
+/* Why the rule may not check what is meant, and the remedy: `out`, or NULL. */
 const char *rule_find_warning(const struct rule *rule,
                               char out[HOOK_TEXT_SIZE]);
+/*
+ * Why a new rule is refused, and the remedy: `out`, or NULL. It reads stored
+ * rows if the rule has an `entity_id` without a domain.
+ */
+const char *rule_find_refusal(const struct rule_setting *setting,
+                              const char *state, char out[HOOK_TEXT_SIZE]);
+/* The same for the configured rules, unless they have run in `state`. */
+bool rule_watch_vet(const struct settings *settings, const char *state,
+                    char *reason, size_t reason_size);
 /* After a successful start, also without rules. */
 void rule_watch_open(struct rule_set *set, struct hook *hook);
 /* Raises and ends the alerts of rules. `run_s` is the length of this run. */

@@ -55,7 +55,6 @@ struct rule_series *rule_state_claim(struct rule_state *state,
     uint32_t number = name_table_find(&state->subjects, name);
 
     if (number == NAME_NONE &&
-        state->series.count < RULE_SERIES_MAX + RULE_SPARE_MAX &&
         ARRAY_PAD(&state->series, state->series.count + 1) == QRES_OK) {
         number = name_table_add(&state->subjects, name);
         state->series.count = state->subjects.count;

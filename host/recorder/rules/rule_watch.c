@@ -6,20 +6,23 @@
  */
 #include <ctype.h>
 
+#include "directories.h"
+#include "day_files.h"
 #include "rule_gate_private.h"
 #include "settings.h"
 #include "unprotected.h"
 #include "value_math.h"
 #include "wall_clock.h"
 
-#define PREFIX         "rule:"
-#define ROWS_WAIT_S    3600
-#define STREAM_WAIT_S  21600 /* a stream may consist of a leak sensor */
-#define PAIRING_S      300   /* until a missing partner has been noticed */
-#define DENIAL_S       86400
-#define MISFIT_GONE_S  (INT64_C(7) * 86400)
-#define QUOTATION_SIZE 140
-#define TITLE_SIZE     160
+#define PREFIX           "rule:"
+#define ROWS_WAIT_S      3600
+#define STREAM_WAIT_S    21600 /* a stream may consist of a leak sensor */
+#define PAIRING_S        300   /* until a missing partner has been noticed */
+#define DENIAL_S         86400
+#define MISFIT_GONE_S    (INT64_C(7) * 86400)
+#define QUOTATION_SIZE   140
+#define VETTED_ROW_COUNT 20000 /* of each stream, while the recorder waits */
+#define TITLE_SIZE       160
 
 /* The first series of a rule whose values have the wrong type. */
 struct rule_misfit {
@@ -235,6 +238,21 @@ static const char *find_narrow_tag(const struct rule_setting *setting) {
     return found;
 }
 
+static void note_domain(struct rule *rule, struct qres_cell key) {
+    struct series_key_reader reader;
+    const struct qres_cell domain =
+        series_key_value(&reader, key, qres_cell_of("domain"));
+    char name[sizeof rule->domains[0]];
+
+    rule_text_copy(
+        STATE_PATH("%.*s", (int)domain.size, (const char *)domain.text), name,
+        sizeof name);
+    if (name[0] != '\0' && strcmp(name, rule->domains[0]) != 0) {
+        rule_text_copy(name, rule->domains[rule->domains[0][0] != '\0'],
+                       sizeof name);
+    }
+}
+
 static void survey_domains(struct rule_set *set) {
     for (struct rule *rule = rule_set_next(set, NULL); rule != NULL;
          rule = rule_set_next(set, rule)) {
@@ -243,29 +261,35 @@ static void survey_domains(struct rule_set *set) {
     for (size_t i = 0; i < set->state.series.count; i++) {
         const struct rule_series *series = &set->state.series.items[i];
         struct rule *rule = series->rule;
-        struct series_key_reader reader;
-        char name[sizeof rule->domains[0]];
-        struct qres_cell domain;
 
-        if (rule == NULL || rule->domains[1][0] != '\0' ||
-            find_narrow_tag(rule->setting) == NULL) {
-            continue;
-        }
-        domain = series_key_value(
-            &reader, rule_series_tags(rule_state_subject(&set->state, series)),
-            qres_cell_of("domain"));
-        rule_text_copy(
-            STATE_PATH("%.*s", (int)domain.size, (const char *)domain.text),
-            name, sizeof name);
-        if (strcmp(name, rule->domains[0]) != 0) {
-            rule_text_copy(name, rule->domains[rule->domains[0][0] != '\0'],
-                           sizeof name);
+        if (rule != NULL && rule->domains[1][0] == '\0' &&
+            find_narrow_tag(rule->setting) != NULL) {
+            note_domain(rule, rule_series_tags(
+                                  rule_state_subject(&set->state, series)));
         }
     }
 }
 
+/* The condition whose value has the form of a selector; or NULL. */
+static const struct rule_setting *
+find_comparison(const struct rule_setting *setting) {
+    while (setting != NULL && !setting->is_limit_selector) {
+        setting = setting->second;
+    }
+    return setting;
+}
+
 const char *rule_find_warning(const struct rule *rule,
                               char out[HOOK_TEXT_SIZE]) {
+    const struct rule_setting *comparison = find_comparison(rule->setting);
+
+    if (comparison != NULL) {
+        (void)snprintf(
+            out, HOOK_TEXT_SIZE,
+            "its value %.60s counts as text, because " RULE_SELECTOR_REMEDY,
+            comparison->limit_text);
+        return out;
+    }
     if (rule->domains[1][0] == '\0') {
         rule = rule->second;
     }
@@ -293,6 +317,113 @@ static void review_domains(struct rule_set *set, const struct rule *rule) {
         rule_watch_end(set->hook, cause, "no longer matches several domains",
                        "");
     }
+}
+
+/* ---- new rules ---------------------------------------------------------- */
+
+struct domain_search {
+    struct rule *rule;
+    const char *field; /* a pattern; NULL: any */
+};
+
+static void note_stored_domain(void *context, const struct series_row *row,
+                               bool is_table) {
+    const struct domain_search *search = context;
+
+    if (is_table ||
+        !series_selector_has_device(&search->rule->setting->selector, row->key,
+                                    qres_cell_of(""))) {
+        return;
+    }
+    for (size_t i = 0; i < row->field_count; i++) {
+        if (search->field == NULL ||
+            name_pattern_matches(search->field, row->fields[i].name)) {
+            note_domain(search->rule, row->key);
+        }
+    }
+}
+
+static bool names_one_entity(const struct rule_setting *setting) {
+    const char *tag = setting != NULL ? find_narrow_tag(setting) : NULL;
+
+    return tag != NULL && strcmp(tag, "entity_id") == 0;
+}
+
+static void read_stored_domains(struct rule *rule, const char *state) {
+    const struct series_selector *selector = &rule->setting->selector;
+    struct domain_search search = {.rule = rule};
+    struct recent_rows request = {.state = state,
+                                  .end_s = wall_clock_s() + CADENCE_AHEAD_S,
+                                  .row_count = VETTED_ROW_COUNT,
+                                  .table_row_count = 1,
+                                  .has_fields = true,
+                                  .put = note_stored_domain,
+                                  .context = &search};
+    struct dir_list streams;
+
+    (void)archive_list_streams(&streams, state);
+    while (rule->domains[1][0] == '\0' &&
+           (request.stream = dir_list_next(&streams)) != NULL) {
+        if (stream_name_is_stored(request.stream) &&
+            ((search.field = series_selector_field(selector, state,
+                                                   request.stream)) != NULL ||
+             (rule->setting->is_no_data &&
+              series_selector_is_stream(selector, state, request.stream)))) {
+            recent_rows_visit(&request);
+        }
+    }
+    dir_list_close(&streams);
+}
+
+const char *rule_find_refusal(const struct rule_setting *setting,
+                              const char *state, char out[HOOK_TEXT_SIZE]) {
+    struct rule rule = {.setting = setting};
+    struct rule second = {.setting = setting->second, .first = &rule};
+
+    rule.second = &second;
+    for (struct rule *each = &rule; each != NULL; each = each->second) {
+        if (names_one_entity(each->setting)) {
+            read_stored_domains(each, state);
+        }
+    }
+    return rule_find_warning(&rule, out);
+}
+
+static bool has_run(const struct rule_state *saved,
+                    const struct rule_setting *setting) {
+    for (size_t i = 0; i < saved->series.count; i++) {
+        if (rule_state_subject(saved, &saved->series.items[i]).fingerprint ==
+            setting->fingerprint) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool rule_watch_vet(const struct settings *settings, const char *state,
+                    char *reason, size_t reason_size) {
+    const char *refusal = NULL;
+    struct rule_state saved = {0};
+    char text[HOOK_TEXT_SIZE];
+
+    for (const struct rule_setting *rule = settings->rules;
+         rule != NULL && refusal == NULL; rule = rule->next) {
+        if (find_comparison(rule) == NULL && !names_one_entity(rule) &&
+            !names_one_entity(rule->second)) {
+            continue;
+        }
+        if (saved.series.count == 0) {
+            rule_set_read_state(&saved, STATE_PATH(RULE_STATE_PATH, state));
+        }
+        refusal =
+            has_run(&saved, rule) ? NULL : rule_find_refusal(rule, state, text);
+        if (refusal != NULL) {
+            (void)snprintf(reason, reason_size, "invalid rule %s: %s",
+                           rule->name, refusal);
+        }
+    }
+    rule_state_free(&saved);
+    return refusal == NULL;
 }
 
 /* ---- reviews ------------------------------------------------------------ */
@@ -349,9 +480,10 @@ static const char *find_problem(const struct rule *rule,
     if (rule->spares.denied_s != 0 &&
         llabs(wall_clock_s() - rule->spares.denied_s) < DENIAL_S) {
         return "too many of its series are beyond a limit of the recorder; "
-               "raise that limit, or remove tags whose values keep changing";
+               "raise max-series or max-streams, or remove tags whose values "
+               "keep changing";
     }
-    if (!rule->is_overfull && rule->match != MATCH_VALUE &&
+    if (rule->match != MATCH_VALUE &&
         (rule->setting->is_no_data || rule->lost_count != 0 ||
          rule->has_unit_alert ||
          (rule->misfit != NULL && rule->setting->comparison->is_for_states))) {
@@ -368,20 +500,18 @@ static const char *find_problem(const struct rule *rule,
 static void review_rule(struct rule_set *set, struct rule *rule,
                         int64_t run_s) {
     const char *cause = STATE_PATH(PREFIX "%s", rule->setting->name);
-    bool is_full = set->state.series.count >= RULE_SERIES_MAX;
-    bool lacks_room = rule->is_overfull || rule->spares.denied_s != 0;
+    bool lacks_room = rule->spares.denied_s != 0;
     bool is_suspect = rule->match != MATCH_NOTHING || rule->near.hint[0] != 0;
     char text[HOOK_TEXT_SIZE];
     const char *problem;
 
-    rule->is_overfull &= is_full;
     rule->streamless_s = is_suspect ? rule->streamless_s : run_s;
     problem = find_problem(rule, text);
     if (problem == NULL) {
         rule->sound_s = run_s;
         rule->spares.denied_s = 0;
         /* Only a value of this run shows that a restored problem is over. */
-        if (rule->match == MATCH_VALUE && !is_full &&
+        if (rule->match == MATCH_VALUE &&
             (rule->second == NULL ||
              (rule->second->match == MATCH_VALUE && run_s >= PAIRING_S))) {
             rule_watch_end(set->hook, cause, "is in effect",
@@ -401,6 +531,15 @@ void rule_watch_review(struct rule_set *set, int64_t run_s) {
     for (size_t i = 0; set->scan == NULL && i < set->rules.count; i++) {
         struct rule *rule = &set->rules.items[i];
 
+        if (find_comparison(rule->setting) != NULL) {
+            char text[HOOK_TEXT_SIZE];
+
+            rule_watch_raise(set->hook, rule,
+                             STATE_PATH(PREFIX "%s:value", rule->setting->name),
+                             "compares with text",
+                             rule_find_warning(rule, text));
+            continue;
+        }
         if (rule->has_unit_alert) {
             rule_units_review(set, rule);
         }
