@@ -194,8 +194,7 @@ ntfy-credentials-file ntfy-ca-file webhook webhook-credentials-file webhook-ca-f
 email email-from smtp smtp-credentials-file smtp-ca-file privacy-blocks eviction-order
 exec-retry ntfy-name webhook-name notify-to dashboard-url webhook-template-file
 webhook-accept-redirect smtp-hello-name heartbeat heartbeat-interval
-heartbeat-credentials-file heartbeat-ca-file notify-daily webhook-group
-dashboard-exec"""
+heartbeat-credentials-file heartbeat-ca-file notify-daily webhook-group"""
 # Their other names, below [privacy].
 RELEASED_ALIASES = {"privacy": "epsilon"} | {
     f"privacy-{name}": name

@@ -17,8 +17,6 @@ from test_failing_targets import MINUTE, Web, make_site
 from test_routing import named, report, restart
 from test_site_api import FORM, qres
 
-PROGRAM = "--exec", "sh -c 'echo $1 $QRES_RULE >>events' sh"
-
 
 def ask(site, route, headers=None, **form):
     path, headers = f"/api/v1/{route}", headers or {}
@@ -138,72 +136,30 @@ def the_last_rule_can_be_removed_and_added_again(site):
         ("firing", "warm"), ("recovered", "warm")] * 2, site.log
 
 
-def only_the_configuration_allows_the_program(site):
-    hook, log = Web(), site.folder / "events"
-    words = *hook.options, *PROGRAM, "--notify", "alerts", "--series", "m:v hold=10m"
-    restart(site, ["file: m:v > 50"], *words)
-    save(site, "page", "m:v > 5")
-    save(site, "typo", "m:typo > 5")
-    save(site, "patient", "m:v no data for 20h")
-    report(site, 9)
-    site.wait(70 * MINUTE, 5 * MINUTE)
-    assert {("firing", "page"), ("unprotected", None)} <= set(events(hook))
-    for name in "page", "typo":
-        assert ask(site, "rules/remove", name=name).status == 204
+def the_program_receives_every_rule_as_text(site):
+    script, name = site.folder / "program", "-x $(touch ran) `touch ran`; '\"|"
+    script.write_text('printf "%s\\n" "$#" "$1" "$2" "$QRES_RULE" "$3" >>events\n')
+    restart(site, [], "--exec", f"sh {script}", "--notify", "alerts")
+    assert listed(site, "program") == "allowed"
+    save(site, name, 'm:v != "$(touch ran) > ran"')
+    site.write('m,d=a v="&& touch ran"')
     site.wait(3, 1)
-    assert log.read_text().splitlines() == ["missing file"], site.log
-    restart(site, ["file: m:v > 50"], *words, "--dashboard-exec", "yes")
-    save(site, "page", "m:v > 5")
-    report(site, 9)
-    assert "firing page" in log.read_text().splitlines()
+    *words, text = (site.folder / "events").read_text().splitlines()
+    assert words == ["3", "firing", "m", name], words
+    assert text.startswith(f"rule {name} is firing") and "$(touch ran) > ran" in text
+    assert not (site.folder / "ran").exists()
+    (site.folder / "old.ini").write_text("dashboard-exec = yes\n")
+    for words in ("--config", site.folder / "old.ini"), ("--dashboard-exec", "yes"):
+        done = run_program("qresd", "--show", *words)
+        assert done.returncode == 2 and "was removed; delete it" in done.stderr
 
 
-def the_program_gets_nothing_of_a_rule_that_is_gone(site):
-    down, log = Web(503), site.folder / "events"
-    words = *PROGRAM, "--notify", "alerts"
-    restart(site, [], *down.options, *words)
-    for name, expression in (("page", "m:v > 5"), ("lost", "m:v > 6"),
-                             ("typo", "m:w > 5")):
-        save(site, name, expression)
-    report(site, 9)
-    site.wait(70 * MINUTE, 10 * MINUTE)
-    assert any("typo" in each for each in problems(site))
-    assert ask(site, "rules/remove", name="page").status == 204
-    site.stop()
-    site.started.clear()
-    # As after a crash between saving and applying; `down` leaves its queue too.
-    (site.state / "dashboard/settings").unlink()
+def the_rules_pass_to_a_recorder_with_other_settings(site):
     hook = Web()
-    restart(site, [], *hook.options, *words)
-    site.wait(MINUTE)
-    assert ("recovered", "lost") in events(hook), site.log
-    # Only the report of the failing target is the configuration's.
-    assert sorted(log.read_text().split()) == ["protected", "unprotected"], site.log
-
-
-def a_removal_ends_no_alert_of_the_configuration(site):
-    log = site.folder / "events"
-    restart(site, ["file: m:v > 50 during 13:00-23:00"], *PROGRAM,
-            "--notify", "alerts", "--series", "m:v hold=10m")
-    save(site, "page", "m:v > 60")
-    report(site, 9)
-    site.wait(90 * MINUTE, 10 * MINUTE)
-    assert ask(site, "rules/remove", name="page").status == 204
-    report(site, 9)
-    assert [x for x in log.read_text().splitlines() if " " in x.strip()] == [
-        "missing file", "healthy file"], log.read_text()
-
-
-def the_rules_pass_to_a_successor_but_lock_no_owner_out(site):
-    hook, other = Web(), ("--post", "t")
     restart(site, ["file: m:v > 50"], *hook.options)
     save(site, "warm", "m:v* > 5")
     report(site, 9)
-    restart(site, [], *other)
-    assert "rules from the dashboard" not in site.log
-    assert "does not run" in problems(site)[0]
-    # Saving takes them over, with the series that fires.
-    save(site, "warm", "m:v* > 5", replaces="warm")
+    restart(site, [], "--post", "t")
     site.write('m,d=a v2="unknown"')
     assert problems(site) == []
     assert ask(site, "alerts").json()["rules"][0]["firing"] == 1
@@ -347,10 +303,8 @@ CASES = [
     a_change_leaves_the_other_rules_alone,
     a_state_awaits_its_class_through_a_change,
     the_last_rule_can_be_removed_and_added_again,
-    only_the_configuration_allows_the_program,
-    the_program_gets_nothing_of_a_rule_that_is_gone,
-    a_removal_ends_no_alert_of_the_configuration,
-    the_rules_pass_to_a_successor_but_lock_no_owner_out,
+    the_program_receives_every_rule_as_text,
+    the_rules_pass_to_a_recorder_with_other_settings,
     the_configuration_wins_and_the_owner_is_told,
     changes_require_the_full_token,
     damage_is_reported_and_never_overwritten,

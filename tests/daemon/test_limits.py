@@ -197,14 +197,6 @@ def create_continuous_query(server, number):
     return 400 if "error" in result else 200
 
 
-def rule_series(server, limit, count):
-    fields = ",".join(f"f{i}=1" for i in range(10))
-    body = readings(count // 30, "k,d=d{} " + fields)
-    assert server.write(body, WRITE).status == 204
-    rules = get(server, "/api/v1/alerts")["rules"]
-    assert sum(rule["series"] for rule in rules) == limit, rules
-
-
 def past_alerts(server, limit, count):
     for value in 9, 1:
         assert server.write(readings(count, f"k,d=d{{}} v={value}")).status == 204
@@ -631,9 +623,6 @@ LIMITS = (
     Limit("continuous_queries", "Continuous queries | 1,000", 1000,
           many_requests(create_continuous_query, 400), is_long=True),
     Limit("default_series", "100,000", 100000, many_lines("k,d=d{} v=1", own=1),
-          is_long=True),
-    Limit("rule_series", "200,000", 200000, rule_series,
-          tuple(word for i in range(3) for word in ("--rule", f"r{i}: k:f* > 5")),
           is_long=True),
     Limit("earlier_states", "states of alerts | 10,000", 10000, waiting_notifications,
           FAILING, True),

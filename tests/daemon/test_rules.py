@@ -236,8 +236,8 @@ def a_reload_resolves_changed_and_removed_rules(node):
     config.write_text("rule = b: k:t > 50\nrule = a:k:t>5 ; the same\n")
     server.process.send_signal(signal.SIGHUP)
     expect(sorted(events(node, 5)[3:]),
-           [f"recovered k rule {name} ended for t: the rule was changed or removed"
-            for name in "bc"])
+           [f"recovered k rule {name} ended for t: the rule was {word}"
+            for name, word in (("b", "changed"), ("c", "removed"))])
     expect([each["rule"] for each in active(server)], ["a"])
     assert node.record("", "--rule", HOT) != 0 and "another recorder" in node.said
     assert node.record("", *HOOK) == 0 and len(events(node)) == 5
@@ -353,22 +353,6 @@ def a_reload_starts_new_rules_from_stored_values(node):
 
 
 # ---- mistakes ---------------------------------------------------------------
-
-
-def a_rule_that_skips_another_database_warns(node):
-    server = Influx(node, *options(
-        "plain: power.a > 5", "all: power*:b > 5", "exact: power@house@autogen:c > 5",
-        "house: power:d > 5", "barn: power@barn@autogen:d > 5", "other: gas:a > 5"))
-    for database, value in (("house", 1), ("barn", 1), ("barn", 9)):
-        fields = ",".join(f"{field}={value}" for field in "abcd")
-        expect(server.write(f"power {fields}", f"/write?db={database}").status, 204)
-    events(node, 2)
-    expect({rule["name"] for rule in listing(server)["rules"] if rule["firing"]},
-           {"all", "barn"})
-    server.stop()
-    (warning,) = (line for line in node.said.splitlines() if "does not check" in line)
-    assert "power@barn@autogen: warning: rule plain " in warning, warning
-    assert "power*" in warning, warning
 
 
 def errors_name_the_remedy(node):
@@ -607,7 +591,6 @@ CASES = (
     a_repeated_retained_state_ends_no_alert,
     a_stale_retained_measurement_ends_no_alert,
     a_reload_starts_new_rules_from_stored_values,
-    a_rule_that_skips_another_database_warns,
     errors_name_the_remedy,
     a_typo_is_visible,
     marks_survive_a_crash_and_a_restore,

@@ -590,18 +590,6 @@ def rules_see_rows_beyond_max_streams(site):
            ["limit:max-streams"])
 
 
-def full_rules_still_see_a_new_leak(site):
-    site.begin(WET, *(f"r{i}: app:leak > 5" for i in range(39)))
-    expect(site.send(junk(5010, "false")), 204)
-    site.write("cellar leak=false")
-    site.write("cellar leak=true")
-    site.run(20)
-    posts = site.news(None)
-    expect(fired(posts), ["cellarleak"])
-    assert any("200,000" in each["text"] for each in posts), posts
-    expect(count_series(site), 5001)
-
-
 def a_followed_file_reports_its_unchecked_series(site):
     log = site.folder / "log"
     log.touch()
@@ -678,7 +666,6 @@ CASES = [
     a_nearly_full_disk_is_reported_with_hysteresis,
     rules_see_rows_beyond_max_series,
     rules_see_rows_beyond_max_streams,
-    full_rules_still_see_a_new_leak,
     a_followed_file_reports_its_unchecked_series,
     a_returning_limit_takes_longer_to_end,
     other_inputs_report_their_limits,

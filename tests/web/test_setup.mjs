@@ -104,7 +104,7 @@ test("after a crash, a reader changes the rule from its chart with the full toke
     await dialog.getByLabel("Further clauses").fill("priority 5");
     await press(dialog, "Save rule");
     await shows(dialog, "> 0 priority 5");
-    assert.match((await notification("recovered")).text, /changed or removed/);
+    assert.match((await notification("recovered")).text, /the rule was changed/);
     await press(dialog, "Remove <i>Freezer temp high");
     await shows(dialog.getByRole("status"), "is removed");
     await press(dialog, "Undo");

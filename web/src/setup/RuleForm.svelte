@@ -21,9 +21,9 @@
   const { settings, series, rule, error, onsave, oncancel }: Props = $props();
 
   const choices = $derived.by(() => {
-    const own = series.map((one) => ({ one, selector: selectorOf(one), label: display.of(one).name }));
+    const own = series.map((one) => ({ one, selector: selectorOf(one, settings), label: display.of(one).name }));
     const shared = series.filter((one) => one.key && !display.of(one).isEntity);
-    const all = shared.map((one) => ({ one, selector: selectorOf(one, true), label: `${display.of(one).field} of each ${one.stream} device` }));
+    const all = shared.map((one) => ({ one, selector: selectorOf(one, settings, true), label: `${display.of(one).field} of each ${one.stream} device` }));
     return [...own, ...all].filter(({ selector }, i, list) => list.findIndex((other) => other.selector === selector) === i);
   });
   const targetNames = $derived([...new Set(settings.targets.map(({ name }) => name))]);
@@ -36,7 +36,7 @@
   }
 
   function firstDraft(): Draft | undefined {
-    if (!rule) return series[0] && { selector: selectorOf(series[0]), ...conditionFor(series[0]), length: "", lengthUnit: "m", rest: "", targets: undefined };
+    if (!rule) return series[0] && { selector: selectorOf(series[0], settings), ...conditionFor(series[0]), length: "", lengthUnit: "m", rest: "", targets: undefined };
     const found = decompose(rule.expression);
     return found?.targets?.some((name) => !targetNames.includes(name)) ? undefined : found;
   }

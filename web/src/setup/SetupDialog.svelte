@@ -35,7 +35,7 @@
     const checks = connection.said?.rules.find((rule) => rule.name === name)?.checks ?? [];
     return series.some(
       (one) =>
-        [false, true].some((isForAll) => expression.startsWith(`${selectorOf(one, isForAll)} `)) ||
+        [false, true].some((isForAll) => expression.startsWith(`${selectorOf(one, settings!, isForAll)} `)) ||
         checks.some((check) => check.stream === one.stream && [nameOf(one), `${one.field}{}`, `{${one.key}}`, ""].includes(check.series ?? "")),
     );
   }

@@ -14,6 +14,7 @@ export interface StoredRule {
 export interface Settings {
   rules: StoredRule[];
   devices: { stream: string; key: string; name: string; group: string }[];
+  plain_streams: { stream: string; database: string; policy: string }[];
   targets: { name: string; is_default: boolean }[];
   program: "none" | "allowed";
   mqtt_events: boolean;
@@ -48,12 +49,15 @@ export const LENGTH_UNITS = { s: "seconds", m: "minutes", h: "hours", d: "days" 
 
 const quoted = (text: string): string => (/^[\p{L}\p{N}_.:@°%/+-]+$/u.test(text) ? text : `"${text.replace(/["\\]/g, "\\$&")}"`);
 
-/** The other tags of an entity are attributes, which can change. */
-export function selectorOf(series: Reading, isForAllDevices = false): string {
+/** Selects exactly one device, unless it is for all. The other tags of an entity are attributes, which can change. */
+export function selectorOf(series: Reading, settings: Settings, isForAllDevices = false): string {
+  if (isForAllDevices) return quoted(`${series.stream}:${series.field}`);
   const { isEntity } = display.of(series);
-  const tags = isForAllDevices ? [] : tagsOf(series.key).filter(([name]) => !isEntity || name === "domain" || name === "entity_id");
-  const list = tags.map((tag) => tag.map(quoted).join("=")).join(",");
-  return quoted(`${series.stream}:${series.field}`) + (list && `{${list}}`);
+  const owner = settings.plain_streams.find(({ stream }) => stream === series.stream);
+  const stream = owner ? `${series.stream}@${owner.database}@${owner.policy}` : series.stream;
+  const tags = tagsOf(series.key).filter(([name]) => !isEntity || name === "domain" || name === "entity_id");
+  const list = [...tags.map((tag) => tag.map(quoted).join("=")), ...(isEntity ? [] : ['*=""'])];
+  return `${quoted(`${stream}:${series.field}`)}{${list.join(",")}}`;
 }
 
 export function compose({ selector, operator, value, length, lengthUnit, rest, targets }: Draft): string {
