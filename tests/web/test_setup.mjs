@@ -27,9 +27,9 @@ const visit = (hash, use, token = "token-file") =>
   open(hash, use, { at: site.address, httpCredentials: { username: "any", password: TOKENS[token] }, expected: /status of 40[03]/ });
 const press = (scope, name) => scope.getByRole("button", { name, exact: true }).click();
 
-async function write(lines) {
+async function write(lines, query = "") {
   const headers = { authorization: `Bearer ${TOKENS["token-file"]}` };
-  assert.equal((await fetch(`${site.address}write?precision=ms`, { method: "POST", headers, body: lines.join("\n") })).status, 204);
+  assert.equal((await fetch(`${site.address}write?precision=ms${query}`, { method: "POST", headers, body: lines.join("\n") })).status, 204);
 }
 
 async function post(path, form) {
@@ -135,4 +135,20 @@ test("an open dialog does not undo what another tab has saved", () =>
     await post("rules", rule(3));
     await press(dialog, `Remove ${name}`);
     await shows(dialog.getByRole("alert"), /Nothing was changed.*> 3”/);
+  }));
+
+test("a rule from a card checks exactly that device", () =>
+  visit("overview", async (page) => {
+    const dialog = page.getByRole("dialog");
+    const lines = ["tank,device=t1 level=1", "tank,device=t1,probe=aux level=1"];
+    await write(lines, "&db=house");
+    await write(lines, "&db=barn");
+    await post("devices", { stream: "tank", key: "device=t1", name: "Main tank" });
+    await page.reload();
+    await press(page, "Set up: Main tank");
+    await press(dialog, "Add rule");
+    await dialog.getByLabel("Value").fill("5");
+    await shows(dialog.getByRole("status"), "would never have fired");
+    await press(dialog, "Save rule");
+    await shows(dialog, 'tank@house@autogen:level{device=t1,*=""} > 5');
   }));

@@ -1,1 +1,0 @@
-import{Zn as e}from"./index-DGXbg4Uj.js";e();
