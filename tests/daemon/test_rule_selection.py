@@ -4,10 +4,12 @@
 Usage: test_rule_selection.py BUILD [CASE...]. Prints TAP.
 """
 
+import re
 import signal
 import sys
+from urllib.parse import urlencode
 
-from harness import NAMES, run_program
+from harness import NAMES, ROOT, run_program
 from tap import run
 from test_dashboard_settings import ask, events, listed, preview, problems, save
 from test_failing_targets import MINUTE, Web, make_site
@@ -302,6 +304,32 @@ def an_entity_id_of_several_domains_is_refused(site):
     assert done.returncode == 2 and "domain=lock" in done.stderr, done.stderr
 
 
+# ---- continuous queries -----------------------------------------------------
+
+
+def the_continuous_queries_of_the_guide_fire_and_recover(site):
+    guide = (ROOT / "docs/guides/alerting.md").read_text()
+    statements, rules = re.search(r"```sql\n(.*?)```\s+```cfg\n(.*?)```", guide,
+                                  re.DOTALL).groups()
+    hook, config, litres = Web(), site.folder / "qresd.ini", 0
+    config.write_text(rules)
+    site.start(*hook.options, "--config", config)
+    query = urlencode({"q": f"CREATE DATABASE home; {statements}"})
+    assert "error" not in site.request("POST", f"/query?{query}").text
+    for minute in range(0, 8 * 60, 5):
+        is_bad = 60 <= minute < 120
+        litres += 100 if is_bad else 1
+        lines = (f"room,d=a temp={25 if is_bad else 20},setpoint=20\n"
+                 f"room,d=b temp=25,setpoint=24\nair co2={1500 if is_bad else 600}\n"
+                 f"water litres={litres}" + "\npump started=1" * is_bad)
+        assert site.request("POST", "/write?db=home", lines.encode()).status == 204
+        site.wait(5 * MINUTE, MINUTE)
+    assert sorted(rule_events(hook)) == [
+        (kind, name) for kind in ("firing", "recovered")
+        for name in ("burst", "cycling", "overheated", "stuffy")], site.log
+    assert "unprotected" not in hook.kinds(), hook.accepted
+
+
 # ---- many series ------------------------------------------------------------
 
 
@@ -332,6 +360,7 @@ CASES = [
     a_selector_is_refused_as_a_value,
     a_selector_that_has_run_as_a_value_is_reported,
     an_entity_id_of_several_domains_is_refused,
+    the_continuous_queries_of_the_guide_fire_and_recover,
     a_saved_rule_checks_all_its_series,
 ]
 
