@@ -25,6 +25,7 @@ static struct {
     size_t end;
     unsigned long long dropped_count; /* of lines after `text` */
 } log_backlog;
+static _Thread_local size_t put_count;
 
 /*
  * Another process may fill a pipe after poll(), and a terminal may have room
@@ -90,6 +91,7 @@ static void flush_backlog(int patience_ms) {
 void log_output_put(const char *line, size_t size) {
     int error = errno;
 
+    put_count++;
     (void)pthread_mutex_lock(&log_lock);
     flush_backlog(0);
     if (log_backlog.dropped_count != 0 ||
@@ -102,6 +104,10 @@ void log_output_put(const char *line, size_t size) {
     }
     (void)pthread_mutex_unlock(&log_lock);
     errno = error;
+}
+
+size_t log_output_count(void) {
+    return put_count;
 }
 
 void log_output_tick(void) {

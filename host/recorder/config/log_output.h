@@ -11,6 +11,8 @@
 
 /* Writes a whole line, or keeps it for later, or drops and counts it. */
 void log_output_put(const char *line, size_t size);
+/* The number of lines that this thread has put. */
+size_t log_output_count(void);
 /* Once a second: writes the kept lines for which there is room by now. */
 void log_output_tick(void);
 /* Before the program ends: writes them, as long as the reader keeps reading. */

@@ -15,6 +15,7 @@
 #include "base_json.h"
 #include "protocol_http.h"
 #include "query_influxql.h"
+#include "log_output.h"
 #include "recorder_daemon_private.h"
 #include "recorder_stream.h"
 #include "remote_write.h"
@@ -24,7 +25,8 @@
 
 #define SLICE_SIZE        ((size_t)512 << 10)
 #define SLICE_LINE_COUNT  10000
-#define SLICE_NEW_STREAMS 32 /* each takes several syncs */
+#define SLICE_NEW_STREAMS 32  /* each takes several syncs */
+#define SLICE_EVENT_COUNT 500 /* each costs as much as a hundred lines */
 #define BULK_SIZE         ((size_t)64 << 10)
 #define WAIT_STEP_MS      100
 #define WAIT_MAX_S        600
@@ -394,6 +396,7 @@ static int put_lines(struct web_write *write, struct measurement_input *input,
     struct line_protocol *parser = &write->web->ingest.parser;
     size_t start = write->rest.size;
     size_t stream_count = source_set_measurement_count(set);
+    size_t logged_count = log_output_count(); /* includes silenced events */
     struct fault ignored = {0};
 
     parser->known_max = (size_t)set->budget.count + SLICE_LINE_COUNT;
@@ -402,6 +405,7 @@ static int put_lines(struct web_write *write, struct measurement_input *input,
     for (unsigned i = 0;
          write->rest.size != 0 && i < SLICE_LINE_COUNT &&
          start - write->rest.size < SLICE_SIZE &&
+         log_output_count() - logged_count < SLICE_EVENT_COUNT &&
          source_set_measurement_count(set) < stream_count + SLICE_NEW_STREAMS;
          i++) {
         struct fault *result = input->is_refused ? &ignored : fault;
