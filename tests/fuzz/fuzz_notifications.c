@@ -15,16 +15,14 @@ static size_t load_and_save(struct string_array *lines) {
                                             .kind = "ntfy",
                                             .name = "service"}},
                                  .lane_count = 2};
-    struct qres_buffer text = {0};
     size_t count;
 
     (void)notify_records_match(&queue, 1, lines);
     (void)notify_records_load(&queue, lines);
     count = queue.waiting_count;
     string_array_free(lines);
-    FUZZ_REQUIRE(notify_print_queue(&queue, 1, &text) == QRES_OK);
-    FUZZ_REQUIRE(checked_lines_parse(&text, lines) == QRES_OK);
-    qres_buffer_free(&text);
+    FUZZ_REQUIRE(notify_print_queue(&queue, 1) == QRES_OK);
+    FUZZ_REQUIRE(checked_lines_parse(&queue.records, lines) == QRES_OK);
     notify_queue_clear(&queue);
     FUZZ_REQUIRE(queue.count == 0 && queue.waiting_count == 0 &&
                  queue.expendable_counts[0] == 0 &&

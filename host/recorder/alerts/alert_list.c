@@ -177,13 +177,6 @@ uint64_t alert_id(const struct alert *alert) {
         (uint64_t)alert->incident.number);
 }
 
-static uint32_t hash_text(uint32_t hash, const char *text) {
-    for (size_t at = 0; stored_byte(text, at) != 0; at++) {
-        hash = 31 * hash + stored_byte(text, at);
-    }
-    return hash;
-}
-
 static bool is_same_text(const char *left, const char *right) {
     for (size_t at = 0; stored_byte(left, at) == stored_byte(right, at); at++) {
         if (stored_byte(left, at) == 0) {
@@ -200,7 +193,7 @@ static bool has_key(const struct alert *alert, const struct alert_key *key) {
 }
 
 static uint32_t hash_key(const struct alert_key *key) {
-    return hash_text(hash_text((uint32_t)key->node, key->stream), key->series);
+    return (uint32_t)alert_key_id(key);
 }
 
 static struct alert **find_bucket(struct alert_list *list,
@@ -257,6 +250,20 @@ struct alert *alert_list_find(struct alert_list *list,
                               const struct alert_key *key) {
     return list->active_count == 0 ? NULL
                                    : *find_link(find_bucket(list, key), key, 0);
+}
+
+struct alert *alert_list_find_id(struct alert_list *list, uint64_t key_id,
+                                 uint64_t id) {
+    for (size_t i = 0; i < 2 * list->bucket_count; i += list->bucket_count) {
+        for (struct alert *alert =
+                 list->active[i + (key_id & (list->bucket_count - 1))];
+             alert != NULL; alert = alert->next) {
+            if (alert_id(alert) == id) {
+                return alert;
+            }
+        }
+    }
+    return NULL;
 }
 
 struct alert *alert_copy(const struct alert *alert) {

@@ -170,6 +170,9 @@ bool alert_parse(char *line, struct alert *alert);
 /* The active alert, or NULL. */
 struct alert *alert_list_find(struct alert_list *list,
                               const struct alert_key *key);
+/* The active alert with that alert_key_id() and alert_id(); or NULL. */
+struct alert *alert_list_find_id(struct alert_list *list, uint64_t key_id,
+                                 uint64_t id);
 
 typedef void alert_visitor(void *context, struct alert *alert);
 /* The visitor may end the alert that it receives. */

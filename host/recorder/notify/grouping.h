@@ -20,8 +20,8 @@ struct notify_tally grouping_assess(struct notifier *notifier,
                                     const struct hook_event *event,
                                     struct notify_entry *model);
 /* Prints the tallies of the added entry, in which it folds earlier ones. */
-int grouping_admit(struct notifier *notifier, struct notify_entry *entry,
-                   const struct notify_tally *tally);
+void grouping_admit(struct notifier *notifier, struct notify_entry *entry,
+                    const struct notify_tally *tally);
 /* The entry has just begun to wait for `targets` as a reminder. */
 void grouping_mark_reminder(struct notifier *notifier,
                             struct notify_entry *entry, unsigned targets);

@@ -41,7 +41,6 @@ static struct notify_history recall(const struct notify_queue *queue,
                : (struct notify_history){.key = key};
 }
 
-/* The record is appended together with the entry. */
 static bool remember(struct notifier *notifier, struct notify_history *history,
                      int64_t now_ms, int64_t duration_ms) {
     history->last_ms = now_ms;
@@ -49,8 +48,7 @@ static bool remember(struct notifier *notifier, struct notify_history *history,
     if (!notify_history_put(&notifier->queue, history)) {
         return false;
     }
-    notifier->file.is_stale |=
-        notify_print_history(history, &notifier->file.records) != QRES_OK;
+    notify_print_history(&notifier->queue, history);
     return true;
 }
 
@@ -295,44 +293,37 @@ static void add_tally(struct notify_tally *later,
     }
 }
 
-/* Moves the tally of the previous waiting entry, and prints the result. */
-static int absorb_earlier(struct notifier *notifier, struct notify_entry *entry,
-                          size_t lane, bool must_print) {
-    struct notify_progress *progress = &entry->progress[lane];
-    struct qres_buffer *records = &notifier->file.records;
+/* Moves the tally of the previous waiting entry. Returns its serial, or 0. */
+static uint64_t absorb_earlier(struct notify_queue *queue,
+                               struct notify_entry *entry, size_t lane) {
     struct notify_entry *earlier = notify_entry_earlier(entry, lane);
-    const unsigned bit = 1u << lane;
     uint64_t serial;
 
     if (earlier == NULL || earlier->pacing.group == 0 ||
-        (earlier->running & bit) != 0) {
-        return must_print ? notify_print_tally(entry, lane, 0, records)
-                          : QRES_OK;
+        (earlier->running >> lane & 1) != 0) {
+        return 0;
     }
     add_tally(notify_entry_tally(entry, lane),
               notify_entry_tally(earlier, lane));
-    progress->due_ms = earlier->progress[lane].due_ms;
-    progress->attempts = earlier->progress[lane].attempts;
+    entry->progress[lane].due_ms = earlier->progress[lane].due_ms;
+    entry->progress[lane].attempts = earlier->progress[lane].attempts;
     serial = earlier->serial;
-    notify_queue_set_waiting(&notifier->queue, earlier,
-                             earlier->waiting & ~bit);
-    notify_queue_release(&notifier->queue, earlier);
-    return notify_print_tally(entry, lane, serial, records);
+    notify_queue_set_waiting(queue, earlier, earlier->waiting & ~(1u << lane));
+    notify_queue_release(queue, earlier);
+    return serial;
 }
 
-int grouping_admit(struct notifier *notifier, struct notify_entry *entry,
-                   const struct notify_tally *tally) {
-    int result = QRES_OK;
+void grouping_admit(struct notifier *notifier, struct notify_entry *entry,
+                    const struct notify_tally *tally) {
+    struct notify_queue *queue = &notifier->queue;
 
     for (size_t i = 0; i < notifier->target_count; i++) {
         if (((entry->waiting & notifier->grouping_targets) >> i & 1) != 0) {
             entry->progress[i].tally = *tally;
-            if (absorb_earlier(notifier, entry, i, true) != QRES_OK) {
-                result = QRES_E_MEMORY;
-            }
+            notify_print_tally(queue, entry, i,
+                               absorb_earlier(queue, entry, i));
         }
     }
-    return result;
 }
 
 bool grouping_has_absorbed(const struct notify_entry *entry, size_t lane) {
@@ -342,21 +333,21 @@ bool grouping_has_absorbed(const struct notify_entry *entry, size_t lane) {
 }
 
 void grouping_fold(struct notifier_target *target) {
-    struct notifier *notifier = target->notifier;
-    struct notify_file *file = &notifier->file;
-    int result = QRES_OK;
+    struct notify_queue *queue = &target->notifier->queue;
 
-    for (struct notify_entry *entry = notifier->queue.first;
+    for (struct notify_entry *entry = queue->first;
          entry != NULL && target->config.type->is_grouping;
          entry = entry->next) {
-        if (entry->pacing.group != 0 &&
-            ((entry->waiting & ~entry->running) >> target->lane & 1) != 0 &&
-            absorb_earlier(notifier, entry, target->lane, false) != QRES_OK) {
-            result = QRES_E_MEMORY;
+        const uint64_t serial =
+            entry->pacing.group != 0 &&
+                    ((entry->waiting & ~entry->running) >> target->lane & 1) !=
+                        0
+                ? absorb_earlier(queue, entry, target->lane)
+                : 0;
+
+        if (serial != 0) {
+            notify_print_tally(queue, entry, target->lane, serial);
         }
-    }
-    if (result != QRES_OK || file->records.size != 0) {
-        notify_file_append(file, result);
     }
 }
 
@@ -364,8 +355,6 @@ void grouping_fold(struct notifier_target *target) {
 
 void grouping_mark_reminder(struct notifier *notifier,
                             struct notify_entry *entry, unsigned targets) {
-    struct notify_file *file = &notifier->file;
-
     for (size_t i = 0; i < notifier->target_count; i++) {
         if (((targets & notifier->grouping_targets) >> i & 1) == 0) {
             continue;
@@ -375,8 +364,7 @@ void grouping_mark_reminder(struct notifier *notifier,
             .opened_ms = 1000 * entry->sent_s,
             .first_ms = entry->notification.time_ms,
             .is_reminder = true};
-        notify_file_append(file,
-                           notify_print_tally(entry, i, 0, &file->records));
+        notify_print_tally(&notifier->queue, entry, i, 0);
     }
 }
 

@@ -179,7 +179,6 @@ static void charge_message(struct notifier_target *target,
     const int64_t max_ms = LOAD_MAX * MESSAGE_COST_MS;
     const int64_t load_ms = find_load_ms(target) + MESSAGE_COST_MS;
     struct notify_budget *budget = budget_of(target);
-    struct notify_file *file = &target->notifier->file;
 
     if (funding == FUNDING_RESERVE) {
         budget->reserve_ms = now_ms + find_reserve_ms(target) + RESERVE_COST_MS;
@@ -192,8 +191,7 @@ static void charge_message(struct notifier_target *target,
     if (funding == FUNDING_SHARED) {
         budget->shared_ms = now_ms;
     }
-    notify_file_append(
-        file, notify_print_budget(file->queue, target->lane, &file->records));
+    notify_print_budget(&target->notifier->queue, target->lane);
 }
 
 /*
@@ -579,7 +577,6 @@ void grouping_prepare(struct notifier_target *target, struct notify_entry *lead,
 static bool confirm_member(struct notifier_target *target,
                            struct notify_entry *entry, int64_t *reminded_ms) {
     struct notify_progress *progress = &entry->progress[target->lane];
-    struct notify_file *file = &target->notifier->file;
 
     if (progress->tally.is_reminder &&
         progress->tally.opened_ms > *reminded_ms) {
@@ -593,8 +590,7 @@ static bool confirm_member(struct notifier_target *target,
         .tally = {.id = alert_hash(progress->tally.id, "summary"),
                   .opened_ms = time_of_day_ms(target),
                   .first_ms = entry->notification.time_ms}};
-    notify_file_append(
-        file, notify_print_tally(entry, target->lane, 0, &file->records));
+    notify_print_tally(&target->notifier->queue, entry, target->lane, 0);
     return true;
 }
 

@@ -64,12 +64,17 @@ static const char *word_excursions(const struct notification_part *part,
     return out;
 }
 
+/* An empty text leaves the present one. */
 static void adopt_texts(const struct message_texts *texts,
                         struct outgoing_notification *out) {
-    memcpy(out->texts.title, texts->title, sizeof texts->title);
-    memcpy(out->texts.message, texts->message, sizeof texts->message);
-    out->notification.title = out->texts.title;
-    out->notification.message = out->texts.message;
+    if (texts->title[0] != '\0') {
+        out->notification.title =
+            memcpy(out->texts.title, texts->title, sizeof texts->title);
+    }
+    if (texts->message[0] != '\0') {
+        out->notification.message =
+            memcpy(out->texts.message, texts->message, sizeof texts->message);
+    }
 }
 
 bool grouping_word_one(const struct display_names *names, bool has_flapped,
@@ -223,12 +228,9 @@ void grouping_word_worst(struct outgoing_notification *out) {
     const int size = (int)strcspn(message, "\n");
     struct message_texts texts = {"", "", ""};
 
-    append_text(texts.title, sizeof texts.title, "%s", out->notification.title);
     append_text(texts.message, sizeof texts.message, "%.*s (worst value %s)%s",
                 size, message, out->worst.text, message + size);
-    if (texts.message[0] != '\0') {
-        adopt_texts(&texts, out);
-    }
+    adopt_texts(&texts, out);
 }
 
 void grouping_list_other(struct grouping_list *list,
@@ -267,10 +269,8 @@ void grouping_word_others(const struct grouping_list *list,
 void grouping_word_delay(struct outgoing_notification *out) {
     struct message_texts texts = {"", "", ""};
 
-    append_text(texts.title, sizeof texts.title, "%s", out->notification.title);
-    append_text(texts.message, sizeof texts.message, "%s",
-                out->notification.message);
     append_text(texts.message, sizeof texts.message,
-                "\nMany alerts: the next message can be 15 minutes late.");
+                "%s\nMany alerts: the next message can be 15 minutes late.",
+                out->notification.message);
     adopt_texts(&texts, out);
 }

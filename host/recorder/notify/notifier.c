@@ -25,10 +25,8 @@
 
 void notifier_set_waiting(struct notifier *notifier, struct notify_entry *entry,
                           unsigned waiting) {
-    struct notify_file *file = &notifier->file;
-
     notify_queue_set_waiting(&notifier->queue, entry, waiting);
-    notify_file_append(file, notify_print_state(entry, &file->records));
+    notify_print_state(&notifier->queue, entry);
     notify_queue_release(&notifier->queue, entry);
 }
 
@@ -47,6 +45,7 @@ static void identify_entry(struct notifier *notifier,
         entry->subject = entry->serial;
     } else if (event->alert != NULL) {
         entry->subject = incident_subject(event->alert);
+        entry->key_id = alert_key_id(&event->alert->key);
     } else if (event->key.series != NULL) {
         entry->subject = alert_key_id(&event->key);
     } else {
@@ -70,23 +69,19 @@ static void identify_entry(struct notifier *notifier,
 
 static void add_entry(struct notifier *notifier, const struct hook_event *event,
                       struct notify_entry *model) {
-    struct notify_file *file = &notifier->file;
     const struct notify_tally tally = grouping_assess(notifier, event, model);
     struct notify_entry *entry = notify_queue_add(&notifier->queue, model);
-    int printed;
-    int admitted;
 
     if (entry == NULL) {
         news("cannot queue the %s notification: out of memory", event->kind);
         return;
     }
-    printed = notify_print_entry(entry, &file->records);
-    admitted = grouping_admit(notifier, entry, &tally);
-    notify_file_append(file, printed != QRES_OK ? printed : admitted);
+    notify_print_entry(&notifier->queue, entry);
+    grouping_admit(notifier, entry, &tally);
     for (size_t i = 0; i < notifier->target_count; i++) {
         notifier_target_expedite(&notifier->targets[i], entry);
     }
-    file->needs_sync |=
+    notifier->file.needs_sync |=
         notify_entry_is_alert(entry) ||
         (event->alert != NULL && alert_is_fault(event->key.kind));
 }
@@ -244,6 +239,7 @@ static void on_hook_event(void *context, const struct hook_event *event) {
     }
     queue_notification(notifier, event, targets);
     drop_excess(notifier);
+    notify_file_append(&notifier->file);
     notifier_schedule(notifier);
 }
 
@@ -283,43 +279,36 @@ bool notifier_has_reported(struct notifier *notifier,
     return find_start(notifier, alert) != NULL;
 }
 
-struct reminder_search {
-    const struct notifier *notifier;
-    struct outgoing_notification *out;
-};
+static bool report_rule(const struct notifier *notifier,
+                        const struct alert *alert, struct rule_report *report) {
+    const struct hook *hook = notifier->hook;
 
-static void update_incident(struct hook *hook, const struct alert *alert,
-                            struct outgoing_notification *out) {
-    char text[ALERT_TEXT_SIZE];
-    const struct alert present =
-        incident_bring_up_to_date(&hook->alerts.list, alert, text);
-    const struct hook_event event = {.alert = &present, .is_repeat = true};
-
-    incident_format(&present, INCIDENT_REMINDER, out->text);
-    out->notification.text = out->text;
-    message_compose(&hook->names, &event, &out->notification, &out->texts);
+    return alert->key.kind == ALERT_RULE && hook->rules != NULL &&
+           hook->report_rule(hook->rules, &alert->key, report);
 }
 
-static void update_reminder(void *context, struct alert *alert) {
-    const struct reminder_search *search = context;
-    const struct hook *hook = search->notifier->hook;
-    struct outgoing_notification *out = search->out;
+/* Gives the notification of an active alert its present value. */
+static void update_reminder(struct notifier *notifier,
+                            const struct alert *alert,
+                            struct outgoing_notification *out) {
+    struct hook *hook = notifier->hook;
     struct rule_report report;
 
     if (alert->key.kind == ALERT_INCIDENT &&
-        alert->incident.excursion_count != 0 &&
-        alert_id(alert) == out->notification.alert_id) {
-        update_incident(search->notifier->hook, alert, out);
-    }
-    if (alert->key.kind == ALERT_RULE && hook->rules != NULL &&
-        strcmp(alert->key.series, out->notification.series) == 0 &&
-        alert_id(alert) == out->notification.alert_id &&
-        hook->report_rule(hook->rules, &alert->key, &report)) {
+        alert->incident.excursion_count != 0) {
+        char text[ALERT_TEXT_SIZE];
+        const struct alert present =
+            incident_bring_up_to_date(&hook->alerts.list, alert, text);
+        const struct hook_event event = {.alert = &present, .is_repeat = true};
+
+        incident_format(&present, INCIDENT_REMINDER, out->text);
+        out->notification.text = out->text;
+        message_compose(&hook->names, &event, &out->notification, &out->texts);
+    } else if (report_rule(notifier, alert, &report)) {
         out->notification.text = rule_report_text(&report, out->text);
         message_compose(&hook->names, &(struct hook_event){.report = &report},
                         &out->notification, &out->texts);
-        notify_route_describe(&search->notifier->queue, &report,
-                              &out->notification);
+        notify_route_describe(&notifier->queue, &report, &out->notification);
         out->worst = grouping_find_worst(&report);
     }
 }
@@ -328,7 +317,8 @@ void notifier_describe(struct notifier_target *target,
                        const struct notify_entry *entry, bool must_refresh,
                        struct outgoing_notification *out) {
     struct hook *hook = target->notifier->hook;
-    struct reminder_search search = {target->notifier, out};
+    const struct alert *alert = alert_list_find_id(
+        &hook->alerts.list, entry->key_id, entry->notification.alert_id);
 
     out->notification = entry->notification;
     out->worst = (struct notify_worst){0};
@@ -339,8 +329,8 @@ void notifier_describe(struct notifier_target *target,
         out->notification.text = out->text;
         message_compose(&hook->names, &(struct hook_event){0},
                         &out->notification, &out->texts);
-    } else if (must_refresh && !entry->notification.is_end) {
-        alert_list_visit_active(&hook->alerts.list, update_reminder, &search);
+    } else if (must_refresh && !entry->notification.is_end && alert != NULL) {
+        update_reminder(target->notifier, alert, out);
     }
 }
 
@@ -348,14 +338,12 @@ void notifier_describe(struct notifier_target *target,
 static unsigned route_alert(struct notifier *notifier,
                             const struct alert *alert,
                             struct notify_entry *entry) {
-    const struct hook *hook = notifier->hook;
     struct notification present = entry->notification;
     struct rule_report report;
 
-    if (alert->key.kind == ALERT_RULE && hook->rules != NULL &&
-        hook->report_rule(hook->rules, &alert->key, &report)) {
+    if (report_rule(notifier, alert, &report)) {
         notify_route_describe(&notifier->queue, &report, &present);
-        notify_queue_set_priority(&notifier->queue, entry, present.priority);
+        entry->notification.priority = present.priority;
     }
     return notify_route_select(&notifier->queue, &present);
 }
@@ -440,15 +428,13 @@ static unsigned find_new_targets(const struct notifier *notifier) {
 /* Queues an event that release 0.5 has delivered, only for `targets`. */
 static bool adopt_old_event(struct notifier *notifier,
                             const struct alert *alert, unsigned targets) {
-    const struct hook *hook = notifier->hook;
     char text[HOOK_TEXT_SIZE];
     struct rule_report report;
     const struct hook_event event = {"firing", text, alert->key, alert,
                                      .report = &report};
     struct notify_entry *entry;
 
-    if (!notifier->has_old_defaults || hook->rules == NULL ||
-        !hook->report_rule(hook->rules, &alert->key, &report) ||
+    if (!notifier->has_old_defaults || !report_rule(notifier, alert, &report) ||
         !report.is_reported) {
         return false;
     }
@@ -461,26 +447,17 @@ static bool adopt_old_event(struct notifier *notifier,
     return true;
 }
 
-/* The targets that an edit of `to` or `notify-to` can have added. */
-static unsigned find_uninformed(const struct notify_queue *queue,
-                                const struct notify_entry *entry) {
-    unsigned targets = 0;
-
-    for (size_t i = 0; i < queue->lane_count; i++) {
-        targets |= (unsigned)(queue->lanes[i].kind != NULL) << i;
+/* Adds `targets`, and those that an edit of `to` or `notify-to` has added. */
+static void inform_targets(struct notifier *notifier, const struct alert *alert,
+                           struct notify_entry *entry, unsigned targets) {
+    for (size_t i = 0; i < notifier->target_count; i++) {
+        targets |= (unsigned)(notifier->queue.lanes[i].kind != NULL) << i &
+                   ~entry->audience;
     }
-    return targets & ~entry->audience;
-}
-
-static void inform_new_targets(struct notifier *notifier,
-                               const struct alert *alert,
-                               struct notify_entry *entry) {
-    unsigned targets =
-        find_new_targets(notifier) | find_uninformed(&notifier->queue, entry);
-
     targets &= targets != 0 ? route_alert(notifier, alert, entry) : 0;
     if (targets != 0) {
         notifier_set_waiting(notifier, entry, entry->waiting | targets);
+        notifier_wake(notifier);
     }
 }
 
@@ -492,8 +469,7 @@ void notifier_announce(struct notifier *notifier, const struct alert *alert) {
         return;
     }
     if (entry != NULL) {
-        inform_new_targets(notifier, alert, entry);
-        notifier_wake(notifier);
+        inform_targets(notifier, alert, entry, find_new_targets(notifier));
     } else {
         hook_send(notifier->hook,
                   &(struct hook_event){"unprotected", alert->text, alert->key,
@@ -507,10 +483,7 @@ static void reroute_alert(void *context, struct alert *alert) {
 
     if (alert->key.kind == ALERT_RULE && entry != NULL &&
         needs_attention(notifier, alert)) {
-        notifier_set_waiting(notifier, entry,
-                             entry->waiting |
-                                 (find_uninformed(&notifier->queue, entry) &
-                                  route_alert(notifier, alert, entry)));
+        inform_targets(notifier, alert, entry, 0);
     }
 }
 
@@ -518,7 +491,6 @@ void notifier_reroute(struct notifier *notifier) {
     if (notifier->phase == NOTIFIER_RUNNING) {
         alert_list_visit_active(&notifier->hook->alerts.list, reroute_alert,
                                 notifier);
-        notifier_wake(notifier);
     }
 }
 
@@ -533,13 +505,16 @@ static void adopt_alert(void *context, struct alert *alert) {
     struct notify_entry *entry =
         notify_queue_find(&notifier->queue, incident_subject(alert));
 
+    if (entry != NULL) {
+        entry->key_id = alert_key_id(&alert->key);
+    }
     if ((alert->key.kind != ALERT_RULE &&
          !target_report_owns(notifier, alert)) ||
         !needs_attention(notifier, alert)) {
         return;
     }
     if (entry != NULL && !entry->notification.is_end) {
-        inform_new_targets(notifier, alert, entry);
+        inform_targets(notifier, alert, entry, targets);
     } else if (entry == NULL && store->on_unsilenced != NULL &&
                (notifier->repeat_s != 0 || targets != 0) &&
                !adopt_old_event(notifier, alert, targets)) {

@@ -162,8 +162,6 @@ void notifier_target_expedite(struct notifier_target *target,
                               struct notify_entry *entry);
 /* Ends a failure and retries at once; also for a delivered test message. */
 void notifier_target_recover(struct notifier_target *target);
-/* Appends its lane to the file of the queue. */
-void notifier_target_save(const struct notifier_target *target);
 bool notifier_target_is_busy(const struct notifier_target *target);
 void notifier_target_close(struct notifier_target *target);
 

@@ -54,13 +54,6 @@ static const char *find_obstacle(const struct notifier_target *target) {
 
 /* ---- outcomes ----------------------------------------------------------- */
 
-void notifier_target_save(const struct notifier_target *target) {
-    struct notify_file *file = &target->notifier->file;
-
-    notify_file_append(
-        file, notify_print_lane(file->queue, target->lane, &file->records));
-}
-
 static void note_problem(struct notifier_target *target, const char *problem) {
     struct notify_lane *lane = notifier_lane(target);
     bool is_new = lane->problem[0] == '\0';
@@ -70,7 +63,7 @@ static void note_problem(struct notifier_target *target, const char *problem) {
     if (is_new) {
         lane->failing_since_s = wall_clock_s();
         target->logged_s = 0;
-        notifier_target_save(target);
+        notify_print_lane(&target->notifier->queue, target->lane);
     }
     if (news_is_due(&target->logged_s, LOG_INTERVAL_S)) {
         news("cannot notify %s (%s): %s; notifications waiting: %zu",
@@ -102,7 +95,7 @@ static void clear_problem(struct notifier_target *target) {
         lane->problem[0] = '\0';
         target->cleared_ms = target->notifier->now_ms;
         notifier_wake(target->notifier);
-        notifier_target_save(target);
+        notify_print_lane(&target->notifier->queue, target->lane);
     }
 }
 
@@ -168,7 +161,7 @@ static void give_up(struct notifier_target *target, struct notify_entry *entry,
     target->dropped_count++;
     target->logged_s = 0;
     note_problem(target, problem);
-    notifier_target_save(target);
+    notify_print_lane(&target->notifier->queue, target->lane);
 }
 
 static void settle_success(struct notifier_target *target,
@@ -228,11 +221,8 @@ static bool add_strike(const struct notify_attempt *attempt) {
 /* Unlimited retries write nothing, however long the target is down. */
 static void save_progress(const struct notifier_target *target,
                           const struct notify_entry *entry) {
-    struct notify_file *file = &target->notifier->file;
-
     if (target->config.type->attempt_max != 0) {
-        notify_file_append(
-            file, notify_print_attempt(entry, target->lane, &file->records));
+        notify_print_attempt(&target->notifier->queue, entry, target->lane);
     }
 }
 
@@ -410,10 +400,13 @@ static void start_attempt(struct notifier_target *target,
     progress->attempts++;
     grouping_prepare(target, entry, &grouped);
     attempt->delivery.notification = &grouped.outgoing.notification;
+    /* After a crash, no earlier state may follow this one. */
+    notify_file_append(&target->notifier->file);
     type->send(target->config.context, &attempt->delivery);
     attempt->delivery.notification = NULL;
     progress->process = attempt->delivery.process;
     save_progress(target, entry);
+    notify_file_append(&target->notifier->file);
 }
 
 static void expedite_once(struct notifier_target *target,

@@ -67,14 +67,14 @@ static int claim_slot(struct notify_file *file, struct fault *fault) {
 }
 
 static void rewrite_queue(struct notify_file *file) {
-    struct qres_buffer text = {0};
+    struct qres_buffer *text = &file->queue->records;
     struct fault fault = {0};
 
     file->is_stale =
         (file->path == NULL && claim_slot(file, &fault) != QRES_OK) ||
-        fault_code(&fault, notify_print_queue(file->queue, file->owner,
-                                              &text)) != QRES_OK ||
-        state_file_write(file->path, 0, qres_buffer_view(&text), &fault) !=
+        fault_code(&fault, notify_print_queue(file->queue, file->owner)) !=
+            QRES_OK ||
+        state_file_write(file->path, 0, qres_buffer_view(text), &fault) !=
             QRES_OK;
     if (file->is_stale && !file->has_warned) {
         news("cannot save the notification queue, will retry; delivery "
@@ -83,8 +83,8 @@ static void rewrite_queue(struct notify_file *file) {
     }
     file->has_warned = file->is_stale;
     file->retry_ms = file->is_stale ? monotonic_ms() + REWRITE_RETRY_MS : 0;
-    file->size = file->compacted_size = text.size;
-    qres_buffer_free(&text);
+    file->size = file->compacted_size = text->size;
+    qres_buffer_free(text);
 }
 
 /* Returns whether the file belongs to this recorder. */
@@ -162,12 +162,17 @@ void notify_file_repair(struct notify_file *file) {
     }
 }
 
-void notify_file_append(struct notify_file *file, int printed) {
-    struct qres_buffer *records = &file->records;
-    int fd = printed == QRES_OK && !file->is_stale
-                 ? open(file->path, O_WRONLY | O_APPEND | O_CLOEXEC)
-                 : -1;
+void notify_file_append(struct notify_file *file) {
+    struct qres_buffer *records = &file->queue->records;
+    int fd = -1;
 
+    file->is_stale |= file->queue->lacks_records;
+    if (records->size == 0) {
+        return;
+    }
+    if (!file->is_stale) {
+        fd = open(file->path, O_WRONLY | O_APPEND | O_CLOEXEC);
+    }
     file->is_stale = fd < 0 || write(fd, records->data, records->size) !=
                                    (ssize_t)records->size;
     if (fd >= 0) {
@@ -216,6 +221,7 @@ static void discard_if_outdated(const struct notify_file *file) {
 }
 
 void notify_file_maintain(struct notify_file *file, uv_loop_t *loop) {
+    notify_file_append(file);
     if (file->is_stale
             ? monotonic_ms() >= file->retry_ms
             : file->size > COMPACTION_SIZE + 2 * file->compacted_size) {
@@ -243,5 +249,4 @@ void notify_file_close(struct notify_file *file) {
         (void)close(file->lock);
     }
     free(file->path);
-    qres_buffer_free(&file->records);
 }

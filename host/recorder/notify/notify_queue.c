@@ -83,8 +83,7 @@ static void chain_remove(struct notify_chain *chain, struct notify_entry *entry,
 
 /* Adds it if it is new. NULL without memory. */
 static struct notify_flow *find_flow(struct notify_queue *queue,
-                                     const struct notification *own,
-                                     unsigned priority) {
+                                     const struct notification *own) {
     static const char *const names[] = {
         [NOTIFY_RULE] = "the rule ",
         [NOTIFY_FAILURE] = "the recorder's failures",
@@ -94,11 +93,11 @@ static struct notify_flow *find_flow(struct notify_queue *queue,
     /* Release 0.6 stored no name of a rule. */
     const char *rule = own->rule != NULL ? own->rule : "of unknown name";
     const size_t shares_size = queue->lane_count * sizeof(struct notify_share);
+    unsigned priority = own->priority != 0 ? own->priority : USUAL_PRIORITY;
     struct notify_flow *flow;
     char key[256];
     uint32_t number;
 
-    priority = priority != 0 ? priority : USUAL_PRIORITY;
     priority *= NOTIFY_ALERTS >> own->class & 1;
     (void)snprintf(key, sizeof key, "%u%s%s", priority, names[own->class],
                    own->class == NOTIFY_RULE       ? rule
@@ -124,8 +123,14 @@ static bool is_expendable(const struct notify_entry *entry) {
     return entry->is_single || entry->later != NULL;
 }
 
-static void set_losses(struct notify_entry *entry,
-                       struct notify_chain *losses) {
+/* Puts the entry into the chain of losses for its state, if it is kept. */
+static void rank_loss(struct notify_entry *entry, bool is_kept) {
+    enum notify_loss loss = entry->waiting == 0    ? LOSS_DELIVERED
+                            : is_expendable(entry) ? LOSS_EXPENDABLE
+                                                   : LOSS_LATEST;
+    struct notify_chain *losses =
+        is_kept && entry->running == 0 ? &entry->flow->losses[loss] : NULL;
+
     if (entry->losses != losses && entry->losses != NULL) {
         chain_remove(entry->losses, entry, LOSS_LINK);
     }
@@ -133,14 +138,6 @@ static void set_losses(struct notify_entry *entry,
         chain_add(losses, entry, LOSS_LINK);
     }
     entry->losses = losses;
-}
-
-static void rank_loss(struct notify_entry *entry) {
-    enum notify_loss loss = entry->waiting == 0    ? LOSS_DELIVERED
-                            : is_expendable(entry) ? LOSS_EXPENDABLE
-                                                   : LOSS_LATEST;
-
-    set_losses(entry, entry->running == 0 ? &entry->flow->losses[loss] : NULL);
 }
 
 /* Adds the entry to the counts, or with a `sign` of -1 removes it. */
@@ -152,41 +149,6 @@ static void count_entry(struct notify_queue *queue,
     queue->expendable_counts[notify_entry_is_alert(entry)] += expendable;
     entry->flow->count += (size_t)sign;
     entry->flow->expendable_count += expendable;
-}
-
-/* Enters the entry in its flow for the targets `to`, in place of `from`. */
-static void share_entry(struct notify_queue *queue, struct notify_entry *entry,
-                        unsigned from, unsigned to) {
-    for (size_t i = 0; i < queue->lane_count; i++) {
-        struct notify_share *share = &entry->flow->shares[i];
-
-        if (((to & ~from) >> i & 1) != 0) {
-            queue->lanes[i].waiting_count++;
-            chain_add(&share->waiting, entry, i);
-            share->cursor = share->cursor != NULL ? share->cursor : entry;
-        } else if (((from & ~to) >> i & 1) != 0) {
-            queue->lanes[i].waiting_count--;
-            chain_remove(&share->waiting, entry, i);
-            if (share->cursor == entry) {
-                share->cursor = entry->progress[i].link.next;
-            }
-        }
-    }
-}
-
-void notify_queue_set_priority(struct notify_queue *queue,
-                               struct notify_entry *entry, unsigned priority) {
-    struct notify_flow *flow = find_flow(queue, &entry->notification, priority);
-
-    entry->notification.priority = priority;
-    if (flow != NULL && flow != entry->flow) {
-        count_entry(queue, entry, -1);
-        share_entry(queue, entry, entry->waiting, 0);
-        entry->flow = flow;
-        count_entry(queue, entry, 1);
-        share_entry(queue, entry, 0, entry->waiting);
-        rank_loss(entry);
-    }
 }
 
 /* ---- entries ------------------------------------------------------------ */
@@ -211,7 +173,7 @@ static void set_later(struct notify_queue *queue, struct notify_entry *entry,
     count_entry(queue, entry, -1);
     entry->later = later;
     count_entry(queue, entry, 1);
-    rank_loss(entry);
+    rank_loss(entry, true);
 }
 
 static struct notify_entry *copy_entry(const struct notify_entry *model,
@@ -242,6 +204,7 @@ static struct notify_entry *copy_entry(const struct notify_entry *model,
     entry->notification = moved;
     entry->subject = model->subject;
     entry->serial = model->serial;
+    entry->key_id = model->key_id;
     entry->sent_s = model->sent_s;
     entry->audience = model->audience;
     entry->is_single = model->is_single;
@@ -251,8 +214,7 @@ static struct notify_entry *copy_entry(const struct notify_entry *model,
 
 struct notify_entry *notify_queue_add(struct notify_queue *queue,
                                       const struct notify_entry *model) {
-    const struct notification *own = &model->notification;
-    struct notify_flow *flow = find_flow(queue, own, own->priority);
+    struct notify_flow *flow = find_flow(queue, &model->notification);
     struct notify_entry *entry = copy_entry(model, queue->lane_count);
     struct notify_entry **latest;
 
@@ -283,8 +245,20 @@ struct notify_entry *notify_queue_add(struct notify_queue *queue,
 
 void notify_queue_set_waiting(struct notify_queue *queue,
                               struct notify_entry *entry, unsigned waiting) {
-    share_entry(queue, entry, entry->waiting, waiting);
     for (size_t i = 0; i < queue->lane_count; i++) {
+        struct notify_share *share = &entry->flow->shares[i];
+
+        if (((waiting & ~entry->waiting) >> i & 1) != 0) {
+            queue->lanes[i].waiting_count++;
+            chain_add(&share->waiting, entry, i);
+            share->cursor = share->cursor != NULL ? share->cursor : entry;
+        } else if (((entry->waiting & ~waiting) >> i & 1) != 0) {
+            queue->lanes[i].waiting_count--;
+            chain_remove(&share->waiting, entry, i);
+            if (share->cursor == entry) {
+                share->cursor = entry->progress[i].link.next;
+            }
+        }
         /* A new target may inherit the tally of a removed one. */
         if ((waiting >> i & 1) == 0 &&
             ((waiting & NOTIFY_REMOVED_TARGET) == 0 ||
@@ -296,14 +270,14 @@ void notify_queue_set_waiting(struct notify_queue *queue,
     queue->waiting_count -= entry->waiting != 0;
     entry->waiting = waiting;
     entry->audience |= waiting;
-    rank_loss(entry);
+    rank_loss(entry, true);
 }
 
 void notify_queue_set_running(struct notify_entry *entry, size_t lane,
                               bool is_running) {
     entry->running &= ~(1u << lane);
     entry->running |= (unsigned)is_running << lane;
-    rank_loss(entry);
+    rank_loss(entry, true);
 }
 
 void notify_queue_remove(struct notify_queue *queue,
@@ -324,7 +298,7 @@ void notify_queue_remove(struct notify_queue *queue,
     *(entry->next == NULL ? &queue->last : &entry->next->previous) =
         entry->previous;
     count_entry(queue, entry, -1);
-    set_losses(entry, NULL);
+    rank_loss(entry, false);
     free(entry);
 }
 
@@ -400,6 +374,7 @@ void notify_queue_clear(struct notify_queue *queue) {
     }
     ARRAY_FREE(&queue->flows);
     name_table_free(&queue->flow_keys);
+    qres_buffer_free(&queue->records);
     free(queue->latest);
     queue->latest = NULL;
     notify_history_expire(queue, INT64_MAX);

@@ -94,6 +94,7 @@ struct notify_entry {
     struct notification notification;
     uint64_t subject;  /* entries that share it are delivered in order */
     uint64_t serial;   /* identifies the entry */
+    uint64_t key_id;   /* of its alert, once that is known to be active */
     int64_t sent_s;    /* when it was queued or last repeated */
     unsigned waiting;  /* a bit for each target that has yet to receive it */
     unsigned running;  /* those of them with a running attempt */
@@ -183,6 +184,8 @@ struct notify_queue {
     size_t expendable_counts[2];
     struct notify_histories histories;
     struct hash_table history_index;
+    struct qres_buffer records; /* the changes that its file lacks */
+    bool lacks_records;         /* for want of memory */
 };
 
 static inline bool notify_entry_is_alert(const struct notify_entry *entry) {
@@ -209,9 +212,6 @@ void notify_queue_set_waiting(struct notify_queue *queue,
 /* Marks the start or the end of an attempt, which protects the entry. */
 void notify_queue_set_running(struct notify_entry *entry, size_t lane,
                               bool is_running);
-/* Moves the entry to the flow of that priority, if memory allows. */
-void notify_queue_set_priority(struct notify_queue *queue,
-                               struct notify_entry *entry, unsigned priority);
 /* Removes the entry, unless a target awaits it or a reminder may need it. */
 void notify_queue_release(struct notify_queue *queue,
                           struct notify_entry *entry);
@@ -258,24 +258,23 @@ unsigned notify_route_heirs(const struct notify_queue *queue,
 
 /* ==== Records (notify_records.c) ========================================== */
 
-/* Each appends lines, and returns 0 or QRES_E_MEMORY. */
-int notify_print_queue(const struct notify_queue *queue, uint64_t owner,
-                       struct qres_buffer *out);
-int notify_print_lane(const struct notify_queue *queue, size_t lane,
-                      struct qres_buffer *out);
-int notify_print_entry(const struct notify_entry *entry,
-                       struct qres_buffer *out);
-int notify_print_state(const struct notify_entry *entry,
-                       struct qres_buffer *out);
-int notify_print_attempt(const struct notify_entry *entry, size_t lane,
-                         struct qres_buffer *out);
+/* Replaces the queue's `records` by a whole file. 0 or QRES_E_MEMORY. */
+int notify_print_queue(struct notify_queue *queue, uint64_t owner);
+/* Each appends lines to them, or sets `lacks_records`. */
+void notify_print_lane(struct notify_queue *queue, size_t lane);
+void notify_print_budget(struct notify_queue *queue, size_t lane);
+void notify_print_history(struct notify_queue *queue,
+                          const struct notify_history *history);
+void notify_print_entry(struct notify_queue *queue,
+                        const struct notify_entry *entry);
+void notify_print_state(struct notify_queue *queue,
+                        const struct notify_entry *entry);
+void notify_print_attempt(struct notify_queue *queue,
+                          const struct notify_entry *entry, size_t lane);
 /* `absorbed` is the serial of an entry that no longer waits for it; or 0. */
-int notify_print_tally(const struct notify_entry *entry, size_t lane,
-                       uint64_t absorbed, struct qres_buffer *out);
-int notify_print_history(const struct notify_history *history,
-                         struct qres_buffer *out);
-int notify_print_budget(const struct notify_queue *queue, size_t lane,
-                        struct qres_buffer *out);
+void notify_print_tally(struct notify_queue *queue,
+                        const struct notify_entry *entry, size_t lane,
+                        uint64_t absorbed);
 
 /* Whether the intact lines of a file belong to this recorder. */
 bool notify_records_match(const struct notify_queue *queue, uint64_t owner,
@@ -296,7 +295,6 @@ struct notify_file {
     uint64_t owner;
     char *path; /* NULL until one is locked; then it stays */
     int lock;
-    struct qres_buffer records; /* for notify_file_append() */
     uint64_t size;
     uint64_t compacted_size;
     uint64_t retry_ms;
@@ -311,11 +309,11 @@ struct notify_file {
 
 /* Loads what earlier runs have left. The first three members must be set. */
 void notify_file_open(struct notify_file *file);
-/* Writes `records` without a sync. `printed` is the result of printing them. */
-void notify_file_append(struct notify_file *file, int printed);
+/* Writes the queue's `records` without a sync. */
+void notify_file_append(struct notify_file *file);
 /* After a failed write or sync: replaces the file, now or at the next retry. */
 void notify_file_repair(struct notify_file *file);
-/* Starts a sync, and replaces the file if it is stale or has grown. */
+/* Appends, starts a sync, and replaces the file if it is stale or large. */
 void notify_file_maintain(struct notify_file *file, uv_loop_t *loop);
 /* After the loop has ended. */
 void notify_file_close(struct notify_file *file);

@@ -5,7 +5,6 @@
  */
 #include "notify_queue.h"
 
-#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -19,19 +18,19 @@
 #define NUMBER_MAX    11
 #define STRING_MAX    7
 
+/* Those from ENTRY on create or change an entry. */
 enum record_type {
     OWNER,
     TARGET,
+    REPORT,
+    BUDGET,
+    HISTORY,
+    ROUTE,
     ENTRY,
     STATE,
     ATTEMPT,
-    ROUTE,
-    REPORT,
     PACING,
-    TALLY,
-    HISTORY,
-    BUDGET,
-    RECORD_TYPE_COUNT
+    TALLY
 };
 enum { FLAG_END = 1, FLAG_SINGLE = 2 };
 enum { TALLY_URGENCY = 7, TALLY_REMINDER = 8 };
@@ -40,10 +39,10 @@ static const struct {
     const char *name;
     size_t number_count;
     size_t string_count;
-} layouts[RECORD_TYPE_COUNT] = {
-    {"owner", 2, 0},   {"target", 3, 1},  {"entry", 10, 7}, {"state", 5, 0},
-    {"attempt", 6, 0}, {"route", 4, 2},   {"report", 1, 1}, {"pacing", 8, 0},
-    {"tally", 11, 1},  {"history", 8, 0}, {"budget", 5, 0}};
+} layouts[] = {{"owner", 2, 0},  {"target", 3, 1},  {"report", 1, 1},
+               {"budget", 5, 0}, {"history", 8, 0}, {"route", 4, 2},
+               {"entry", 10, 7}, {"state", 5, 0},   {"attempt", 6, 0},
+               {"pacing", 8, 0}, {"tally", 11, 1}};
 
 struct queue_record {
     enum record_type type;
@@ -53,154 +52,148 @@ struct queue_record {
 
 /* ---- writing ------------------------------------------------------------ */
 
-static int print_escaped(const char *text, struct qres_buffer *out) {
+static char *escape_field(const char *text, char *out) {
     for (;; text++) {
         size_t size = strcspn(text, "\t\n\\");
 
-        RETURN_IF_ERROR(qres_buffer_put(out, text, size));
+        out = (char *)memcpy(out, text, size) + size;
         text += size;
         if (*text == '\0') {
-            return QRES_OK;
+            return out;
         }
-        RETURN_IF_ERROR(qres_buffer_put(
-            out, *text == '\t' ? "\\t" : (*text == '\n' ? "\\n" : "\\\\"), 2));
+        out = stpcpy(out,
+                     *text == '\t' ? "\\t" : (*text == '\n' ? "\\n" : "\\\\"));
     }
 }
 
-static int print_record(const struct queue_record *record,
-                        struct qres_buffer *out) {
-    size_t start = out->size + CHECKSUM_SIZE;
-    char checksum[CHECKSUM_SIZE + 1];
+/* A storm prints millions of numbers, so this avoids printf(). */
+static void print_record(struct notify_queue *queue,
+                         const struct queue_record *record) {
+    const char *name = layouts[record->type].name;
+    const size_t string_count = layouts[record->type].string_count;
+    struct qres_buffer *out = &queue->records;
+    size_t size = CHECKSUM_SIZE + strlen(name) + 21 * (size_t)NUMBER_MAX + 1;
+    uint32_t checksum;
+    char *line;
+    char *at;
 
-    RETURN_IF_ERROR(state_file_print(out, "%*s%s", CHECKSUM_SIZE, "",
-                                     layouts[record->type].name));
+    for (size_t i = 0; i < string_count; i++) {
+        size += 1 + 2 * strlen(record->strings[i]);
+    }
+    if (qres_buffer_put(out, NULL, size) != QRES_OK) {
+        queue->lacks_records = true;
+        return;
+    }
+    line = (char *)out->data + out->size - size;
+    at = stpcpy(line + CHECKSUM_SIZE, name);
     for (size_t i = 0; i < layouts[record->type].number_count; i++) {
-        RETURN_IF_ERROR(
-            state_file_print(out, "\t%" PRIu64, record->numbers[i]));
+        *at++ = '\t';
+        at += scalar_put_digits(record->numbers[i], 1, at);
     }
-    for (size_t i = 0; i < STRING_MAX && record->strings[i] != NULL; i++) {
-        RETURN_IF_ERROR(qres_buffer_put(out, "\t", 1));
-        RETURN_IF_ERROR(print_escaped(record->strings[i], out));
+    for (size_t i = 0; i < string_count; i++) {
+        *at++ = '\t';
+        at = escape_field(record->strings[i], at);
     }
-    (void)snprintf(checksum, sizeof checksum, "%08" PRIx32 " ",
-                   qres_crc32c(0, out->data + start, out->size - start));
-    memcpy(out->data + start - CHECKSUM_SIZE, checksum, CHECKSUM_SIZE);
-    return qres_buffer_put(out, "\n", 1);
+    checksum = qres_crc32c(0, (const uint8_t *)line + CHECKSUM_SIZE,
+                           (size_t)(at - line) - CHECKSUM_SIZE);
+    for (size_t i = CHECKSUM_SIZE - 1; i-- != 0; checksum >>= 4) {
+        line[i] = "0123456789abcdef"[checksum & 15];
+    }
+    line[CHECKSUM_SIZE - 1] = ' ';
+    *at++ = '\n';
+    out->size -= size - (size_t)(at - line);
 }
 
-int notify_print_lane(const struct notify_queue *queue, size_t lane,
-                      struct qres_buffer *out) {
+#define PRINT(queue, ...)                                                      \
+    print_record(queue, &(struct queue_record){.type = __VA_ARGS__})
+
+void notify_print_lane(struct notify_queue *queue, size_t lane) {
     const struct notify_lane *own = &queue->lanes[lane];
-    const struct queue_record record = {
-        TARGET,
-        {lane, own->digest, (uint64_t)own->failing_since_s},
-        {own->problem}};
-    const struct queue_record report = {REPORT, {own->digest}, {own->report}};
 
-    RETURN_IF_ERROR(print_record(&record, out));
-    return own->report[0] != '\0' ? print_record(&report, out) : QRES_OK;
+    PRINT(queue, TARGET, {lane, own->digest, (uint64_t)own->failing_since_s},
+          {own->problem});
+    if (own->report[0] != '\0') {
+        PRINT(queue, REPORT, {own->digest}, {own->report});
+    }
 }
 
-static int print_route(const struct notify_entry *entry,
-                       struct qres_buffer *out) {
+void notify_print_entry(struct notify_queue *queue,
+                        const struct notify_entry *entry) {
     const struct notification *own = &entry->notification;
-    const struct queue_record record = {
-        ROUTE,
-        {entry->subject, entry->serial, entry->audience, own->priority},
-        {own->rule != NULL ? own->rule : "", own->to != NULL ? own->to : ""}};
-
-    return print_record(&record, out);
-}
-
-static int print_pacing(const struct notify_entry *entry,
-                        struct qres_buffer *out) {
     const struct notify_pacing *pacing = &entry->pacing;
-    const struct queue_record record = {
-        PACING,
-        .numbers = {entry->subject, entry->serial, pacing->group, pacing->sort,
-                    (uint64_t)pacing->queued_ms, (uint64_t)pacing->flapping_ms,
-                    (uint64_t)pacing->settle_ms, (uint64_t)pacing->ended_ms}};
 
-    return pacing->group != 0 ? print_record(&record, out) : QRES_OK;
-}
-
-int notify_print_entry(const struct notify_entry *entry,
-                       struct qres_buffer *out) {
-    const struct notification *own = &entry->notification;
-    const struct queue_record record = {
-        ENTRY,
+    if (notify_entry_is_alert(entry)) {
+        PRINT(queue, ROUTE,
+              {entry->subject, entry->serial, entry->audience, own->priority},
+              {own->rule != NULL ? own->rule : "",
+               own->to != NULL ? own->to : ""});
+    }
+    PRINT(
+        queue, ENTRY,
         {entry->subject, entry->serial, entry->waiting, own->repeat,
          (uint64_t)entry->sent_s, own->id, own->alert_id,
          (uint64_t)own->time_ms, own->class,
          (own->is_end ? FLAG_END : 0u) | (entry->is_single ? FLAG_SINGLE : 0u)},
         {own->kind, own->stream, own->series, own->text, own->title,
-         own->message, own->line}};
-
-    if (notify_entry_is_alert(entry)) {
-        RETURN_IF_ERROR(print_route(entry, out));
+         own->message, own->line});
+    if (pacing->group != 0) {
+        PRINT(queue, PACING,
+              {entry->subject, entry->serial, pacing->group, pacing->sort,
+               (uint64_t)pacing->queued_ms, (uint64_t)pacing->flapping_ms,
+               (uint64_t)pacing->settle_ms, (uint64_t)pacing->ended_ms});
     }
-    RETURN_IF_ERROR(print_record(&record, out));
-    return print_pacing(entry, out);
 }
 
-int notify_print_state(const struct notify_entry *entry,
-                       struct qres_buffer *out) {
-    const struct queue_record record = {
-        STATE,
-        .numbers = {entry->subject, entry->serial, entry->waiting,
-                    entry->notification.repeat, (uint64_t)entry->sent_s}};
-
-    return print_record(&record, out);
+void notify_print_state(struct notify_queue *queue,
+                        const struct notify_entry *entry) {
+    PRINT(queue, STATE,
+          {entry->subject, entry->serial, entry->waiting,
+           entry->notification.repeat, (uint64_t)entry->sent_s});
 }
 
-int notify_print_attempt(const struct notify_entry *entry, size_t lane,
-                         struct qres_buffer *out) {
+void notify_print_attempt(struct notify_queue *queue,
+                          const struct notify_entry *entry, size_t lane) {
     const struct notify_progress *progress = &entry->progress[lane];
-    const struct queue_record record = {
-        ATTEMPT,
-        .numbers = {entry->subject, entry->serial, lane, progress->attempts,
-                    progress->strikes, (uint64_t)progress->process}};
 
-    return print_record(&record, out);
+    PRINT(queue, ATTEMPT,
+          {entry->subject, entry->serial, lane, progress->attempts,
+           progress->strikes, (uint64_t)progress->process});
 }
 
-int notify_print_tally(const struct notify_entry *entry, size_t lane,
-                       uint64_t absorbed, struct qres_buffer *out) {
+void notify_print_tally(struct notify_queue *queue,
+                        const struct notify_entry *entry, size_t lane,
+                        uint64_t absorbed) {
     const struct notify_tally *tally = &entry->progress[lane].tally;
-    struct queue_record record = {
-        TALLY,
+    uint64_t severity;
+
+    memcpy(&severity, &tally->worst.severity, sizeof severity);
+    PRINT(
+        queue, TALLY,
         {entry->subject, entry->serial, lane, absorbed, tally->id, tally->count,
          (uint64_t)tally->first_ms, (uint64_t)tally->opened_ms,
          (uint64_t)tally->window_ms,
-         (unsigned)tally->urgency | (tally->is_reminder ? TALLY_REMINDER : 0u)},
-        {tally->worst.text}};
-
-    memcpy(&record.numbers[10], &tally->worst.severity, sizeof(double));
-    return print_record(&record, out);
+         (unsigned)tally->urgency | (tally->is_reminder ? TALLY_REMINDER : 0u),
+         severity},
+        {tally->worst.text});
 }
 
-int notify_print_history(const struct notify_history *history,
-                         struct qres_buffer *out) {
-    const struct queue_record record = {
-        HISTORY, .numbers = {history->key, (uint64_t)history->last_ms,
-                             (uint64_t)history->expiry_ms,
-                             (uint64_t)history->since_ms, history->start_count,
-                             history->is_end, (uint64_t)history->stays_ms[0],
-                             (uint64_t)history->stays_ms[1]}};
-
-    return print_record(&record, out);
+void notify_print_history(struct notify_queue *queue,
+                          const struct notify_history *history) {
+    PRINT(queue, HISTORY,
+          {history->key, (uint64_t)history->last_ms,
+           (uint64_t)history->expiry_ms, (uint64_t)history->since_ms,
+           history->start_count, history->is_end,
+           (uint64_t)history->stays_ms[0], (uint64_t)history->stays_ms[1]});
 }
 
-int notify_print_budget(const struct notify_queue *queue, size_t lane,
-                        struct qres_buffer *out) {
+void notify_print_budget(struct notify_queue *queue, size_t lane) {
     const struct notify_budget *budget = &queue->lanes[lane].budget;
-    const struct queue_record record = {
-        BUDGET,
-        .numbers = {lane, (uint64_t)budget->paid_ms,
-                    (uint64_t)budget->shared_ms, (uint64_t)budget->reminded_ms,
-                    (uint64_t)budget->reserve_ms}};
 
-    return budget->paid_ms != 0 ? print_record(&record, out) : QRES_OK;
+    if (budget->paid_ms != 0) {
+        PRINT(queue, BUDGET,
+              {lane, (uint64_t)budget->paid_ms, (uint64_t)budget->shared_ms,
+               (uint64_t)budget->reminded_ms, (uint64_t)budget->reserve_ms});
+    }
 }
 
 static uint64_t sum_digests(const struct notify_queue *queue) {
@@ -212,39 +205,31 @@ static uint64_t sum_digests(const struct notify_queue *queue) {
     return sum;
 }
 
-static int print_attempts(const struct notify_entry *entry, size_t lane_count,
-                          struct qres_buffer *out) {
-    for (size_t i = 0; i < lane_count; i++) {
-        if (entry->progress[i].attempts != 0 ||
-            entry->progress[i].strikes != 0) {
-            RETURN_IF_ERROR(notify_print_attempt(entry, i, out));
-        }
-        if (entry->progress[i].tally.id != 0) {
-            RETURN_IF_ERROR(notify_print_tally(entry, i, 0, out));
-        }
-    }
-    return QRES_OK;
-}
-
-int notify_print_queue(const struct notify_queue *queue, uint64_t owner,
-                       struct qres_buffer *out) {
-    const struct queue_record record = {OWNER,
-                                        .numbers = {owner, sum_digests(queue)}};
-
-    RETURN_IF_ERROR(print_record(&record, out));
+int notify_print_queue(struct notify_queue *queue, uint64_t owner) {
+    queue->records.size = 0;
+    queue->lacks_records = false;
+    PRINT(queue, OWNER, {owner, sum_digests(queue)});
     for (size_t i = 0; i < queue->lane_count; i++) {
-        RETURN_IF_ERROR(notify_print_lane(queue, i, out));
-        RETURN_IF_ERROR(notify_print_budget(queue, i, out));
+        notify_print_lane(queue, i);
+        notify_print_budget(queue, i);
     }
     for (size_t i = 0; i < queue->histories.count; i++) {
-        RETURN_IF_ERROR(notify_print_history(&queue->histories.items[i], out));
+        notify_print_history(queue, &queue->histories.items[i]);
     }
     for (const struct notify_entry *entry = queue->first; entry != NULL;
          entry = entry->next) {
-        RETURN_IF_ERROR(notify_print_entry(entry, out));
-        RETURN_IF_ERROR(print_attempts(entry, queue->lane_count, out));
+        notify_print_entry(queue, entry);
+        for (size_t i = 0; i < queue->lane_count; i++) {
+            if (entry->progress[i].attempts != 0 ||
+                entry->progress[i].strikes != 0) {
+                notify_print_attempt(queue, entry, i);
+            }
+            if (entry->progress[i].tally.id != 0) {
+                notify_print_tally(queue, entry, i, 0);
+            }
+        }
     }
-    return QRES_OK;
+    return queue->lacks_records ? QRES_E_MEMORY : QRES_OK;
 }
 
 /* ---- reading ------------------------------------------------------------ */
@@ -273,7 +258,7 @@ static bool parse_record(char *line, struct queue_record *record) {
         return false;
     }
     while (strcmp(line, layouts[record->type].name) != 0) {
-        if (++record->type == RECORD_TYPE_COUNT) {
+        if (record->type++ == TALLY) {
             return false;
         }
     }
@@ -319,36 +304,37 @@ static int64_t limit_number(uint64_t number, int64_t max) {
     return number < (uint64_t)max ? (int64_t)number : max;
 }
 
+static unsigned limit_count(uint64_t number) {
+    return (unsigned)limit_number(number, INT_MAX);
+}
+
 static int64_t limit_ms(uint64_t number) {
     return limit_number(number, 1000 * ALERT_TIME_MAX_S);
 }
 
-static void load_target(struct queue_loader *loader,
-                        const struct queue_record *record) {
-    for (size_t i = 0; i < loader->queue->lane_count; i++) {
-        struct notify_lane *lane = &loader->queue->lanes[i];
+/* A record of a target applies to the lane that has its digest. */
+static void load_lane(struct queue_loader *loader,
+                      const struct queue_record *record, size_t index) {
+    struct notify_lane *lane = &loader->queue->lanes[index];
+    const uint64_t *numbers = record->numbers;
+    const bool has_index = numbers[0] < NOTIFY_TARGET_MAX;
 
-        if (lane->digest == record->numbers[1] &&
-            record->numbers[0] < NOTIFY_TARGET_MAX) {
-            loader->lanes[record->numbers[0]] |= 1u << i;
-            loader->known |= 1u << i;
-            lane->is_restored = true;
-            lane->report[0] = '\0';
-            lane->failing_since_s =
-                limit_number(record->numbers[2], ALERT_TIME_MAX_S);
-            (void)snprintf(lane->problem, sizeof lane->problem, "%s",
-                           record->strings[0]);
-        }
-    }
-}
-
-static void load_report(struct notify_queue *queue,
-                        const struct queue_record *record) {
-    for (size_t i = 0; i < queue->lane_count; i++) {
-        if (queue->lanes[i].digest == record->numbers[0]) {
-            (void)snprintf(queue->lanes[i].report, NOTIFY_REPORT_SIZE, "%s",
-                           record->strings[0]);
-        }
+    if (record->type == TARGET && has_index && numbers[1] == lane->digest) {
+        loader->lanes[numbers[0]] |= 1u << index;
+        loader->known |= 1u << index;
+        lane->is_restored = true;
+        lane->report[0] = '\0';
+        lane->failing_since_s = limit_number(numbers[2], ALERT_TIME_MAX_S);
+        (void)snprintf(lane->problem, sizeof lane->problem, "%s",
+                       record->strings[0]);
+    } else if (record->type == REPORT && numbers[0] == lane->digest) {
+        (void)snprintf(lane->report, sizeof lane->report, "%s",
+                       record->strings[0]);
+    } else if (record->type == BUDGET && has_index &&
+               (loader->lanes[numbers[0]] >> index & 1) != 0) {
+        lane->budget =
+            (struct notify_budget){limit_ms(numbers[1]), limit_ms(numbers[2]),
+                                   limit_ms(numbers[3]), limit_ms(numbers[4])};
     }
 }
 
@@ -369,7 +355,7 @@ static void load_state(const struct queue_loader *loader,
                        struct notify_entry *entry, const uint64_t *numbers) {
     unsigned waiting = load_targets(loader, numbers[2], NOTIFY_REMOVED_TARGET);
 
-    entry->notification.repeat = (unsigned)limit_number(numbers[3], INT_MAX);
+    entry->notification.repeat = limit_count(numbers[3]);
     entry->sent_s = limit_number(numbers[4], ALERT_TIME_MAX_S);
     notify_queue_set_waiting(loader->queue, entry, waiting);
     notify_queue_release(loader->queue, entry);
@@ -422,12 +408,9 @@ static void load_attempt(const struct queue_loader *loader,
     for (size_t i = 0; i < loader->queue->lane_count; i++) {
         if (numbers[2] < NOTIFY_TARGET_MAX &&
             ((loader->lanes[numbers[2]] & entry->waiting) >> i & 1) != 0) {
-            entry->progress[i] = (struct notify_progress){
-                .link = entry->progress[i].link,
-                .tally = entry->progress[i].tally,
-                .attempts = (unsigned)limit_number(numbers[3], INT_MAX),
-                .strikes = (unsigned)limit_number(numbers[4], INT_MAX),
-                .process = (int)limit_number(numbers[5], INT_MAX)};
+            entry->progress[i].attempts = limit_count(numbers[3]);
+            entry->progress[i].strikes = limit_count(numbers[4]);
+            entry->progress[i].process = (int)limit_count(numbers[5]);
         }
     }
 }
@@ -454,7 +437,7 @@ static void load_tally(const struct queue_loader *loader,
                           : targets & entry->waiting;
     struct notify_tally tally = {
         .id = numbers[4],
-        .count = (unsigned)limit_number(numbers[5], INT_MAX),
+        .count = limit_count(numbers[5]),
         .first_ms = limit_ms(numbers[6]),
         .opened_ms = limit_ms(numbers[7]),
         .window_ms = limit_ms(numbers[8]),
@@ -483,23 +466,11 @@ static void load_history(struct notify_queue *queue, const uint64_t *numbers) {
         .last_ms = limit_ms(numbers[1]),
         .expiry_ms = limit_ms(numbers[2]),
         .since_ms = limit_ms(numbers[3]),
-        .start_count = (unsigned)limit_number(numbers[4], INT_MAX),
+        .start_count = limit_count(numbers[4]),
         .is_end = numbers[5] != 0,
         .stays_ms = {limit_ms(numbers[6]), limit_ms(numbers[7])}};
 
     (void)notify_history_put(queue, &history);
-}
-
-static void load_budget(const struct queue_loader *loader,
-                        const uint64_t *numbers) {
-    for (size_t i = 0; i < loader->queue->lane_count; i++) {
-        if (numbers[0] < NOTIFY_TARGET_MAX &&
-            (loader->lanes[numbers[0]] >> i & 1) != 0) {
-            loader->queue->lanes[i].budget = (struct notify_budget){
-                limit_ms(numbers[1]), limit_ms(numbers[2]),
-                limit_ms(numbers[3]), limit_ms(numbers[4])};
-        }
-    }
 }
 
 static void load_change(const struct queue_loader *loader,
@@ -517,13 +488,13 @@ static void load_change(const struct queue_loader *loader,
     if (record->type == ATTEMPT) {
         load_attempt(loader, entry, numbers);
     } else if (record->type == PACING) {
-        entry->pacing = (struct notify_pacing){
-            .group = numbers[2],
-            .sort = (unsigned)limit_number(numbers[3], INT_MAX),
-            .queued_ms = limit_ms(numbers[4]),
-            .flapping_ms = limit_ms(numbers[5]),
-            .settle_ms = limit_ms(numbers[6]),
-            .ended_ms = limit_ms(numbers[7])};
+        entry->pacing =
+            (struct notify_pacing){.group = numbers[2],
+                                   .sort = limit_count(numbers[3]),
+                                   .queued_ms = limit_ms(numbers[4]),
+                                   .flapping_ms = limit_ms(numbers[5]),
+                                   .settle_ms = limit_ms(numbers[6]),
+                                   .ended_ms = limit_ms(numbers[7])};
     } else if (record->type == TALLY) {
         load_tally(loader, entry, record);
     } else {
@@ -558,17 +529,14 @@ size_t notify_records_load(struct notify_queue *queue,
         if (!parse_record(lines->items[i], &record)) {
             continue;
         }
-        if (record.type == TARGET) {
-            load_target(&loader, &record);
-        } else if (record.type == REPORT) {
-            load_report(queue, &record);
-        } else if (record.type == ROUTE) {
+        for (size_t lane = 0; lane < queue->lane_count; lane++) {
+            load_lane(&loader, &record, lane);
+        }
+        if (record.type == ROUTE) {
             loader.route = record;
         } else if (record.type == HISTORY) {
             load_history(queue, record.numbers);
-        } else if (record.type == BUDGET) {
-            load_budget(&loader, record.numbers);
-        } else if (record.type != OWNER) {
+        } else if (record.type >= ENTRY) {
             load_change(&loader, &record);
         }
     }

@@ -121,7 +121,7 @@ static void end_report(struct notifier_target *target) {
                     target->config.label);
     while ((target = find_reported(notifier, cause)) != NULL) {
         notifier_lane(target)->report[0] = '\0';
-        notifier_target_save(target);
+        notify_print_lane(&target->notifier->queue, target->lane);
     }
 }
 
@@ -165,7 +165,7 @@ static void assign_cause(struct notifier_target *target) {
                                 other->backoff.scope >= FAILURE_OF_SERVER &&
                                 notifier_lane(other)->report[0] == '\0')) {
             memcpy(notifier_lane(other)->report, cause, sizeof cause);
-            notifier_target_save(other);
+            notify_print_lane(&other->notifier->queue, other->lane);
         }
     }
 }
