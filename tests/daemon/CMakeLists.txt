@@ -150,7 +150,7 @@ if(NOT QRES_SANITIZE) # daemon.influx covers the same routes
             tests/daemon/test_influx_clients.py ${PROJECT_BINARY_DIR})
 endif()
 
-recorder_tests(main anomalies rule_schedules rule_timing training)
+recorder_tests(main anomalies rule_evaluator rule_schedules rule_timing training)
 recorder_tests(main recoveries planned_silences)
 recorder_tests(heavy anomaly_peers incidents)
 recorder_tests(extended behaviour quiet_house uplink_bounds)

@@ -143,6 +143,7 @@ def wrong_clocks_neither_cause_nor_prevent_an_alert(site):
 
 def an_unset_clock_counts_as_the_time_of_arrival(site):
     epoch = -NOON / 60
+    site.dilation = 1  # which would be a step of the clock
     site.begin(FREEZER, "leak: h:wet = true", "gone: h no data for 1h")
     site.send(1, "k,d=reset temp=-19", ("k,d=new temp=-6", epoch + 1))
     site.send(2, ("h wet=true", epoch))

@@ -239,6 +239,7 @@ struct recent_rows {
     int64_t span_s;     /* unless 0: all rows of that time, or of its days */
     uint64_t row_count; /* of series, roughly */
     uint64_t table_row_count; /* 0: a few thousand */
+    bool skips_tables;
     bool has_fields; /* and the 30 days end with the stream's last row */
     /* The cells of a table are strings. */
     void (*put)(void *context, const struct series_row *row, bool is_table);

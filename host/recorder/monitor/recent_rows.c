@@ -188,7 +188,9 @@ static void visit_recent_table(const struct recent_rows *request) {
 void recent_rows_visit(const struct recent_rows *request) {
     struct recent_rows earlier = *request;
 
-    visit_recent_table(request);
+    if (!request->skips_tables) {
+        visit_recent_table(request);
+    }
     earlier.end_s = visit_recent_series(request);
     if (earlier.end_s > 0) {
         (void)visit_recent_series(&earlier);

@@ -448,18 +448,51 @@ static void note_end(struct rule_set *set, struct rule_series *series) {
     }
 }
 
+/* Its number in `entity_ids`; NAME_NONE without one, or without memory. */
+static uint32_t claim_entity(struct rule_state *state,
+                             const struct rule_series *series) {
+    const char *id =
+        strstr(rule_state_subject(state, series).series, "entity_id=");
+
+    if (id == NULL ||
+        ARRAY_PAD(&state->entities, (size_t)state->entity_ids.count + 1) !=
+            QRES_OK) {
+        return NAME_NONE;
+    }
+    return name_table_add(
+        &state->entity_ids,
+        (struct qres_cell){(const uint8_t *)id, strcspn(id, ",}")});
+}
+
+/* The number + 1 of the last series with the same `entity_id`; or 0. */
+static uint32_t find_last_of_entity(struct rule_state *state,
+                                    const struct rule_series *series) {
+    uint32_t entity = claim_entity(state, series);
+
+    while (entity != NAME_NONE && state->entity_count < state->series.count) {
+        struct rule_series *each = &state->series.items[state->entity_count++];
+        uint32_t own = claim_entity(state, each);
+
+        if (own != NAME_NONE) {
+            each->next_entity = state->entities.items[own];
+            state->entities.items[own] = (uint32_t)state->entity_count;
+        }
+    }
+    return entity != NAME_NONE ? state->entities.items[entity] : 0;
+}
+
 /* Whether its rule has the same alert by the entity's other route. */
-static bool has_twin_alert(const struct rule_set *set,
+static bool has_twin_alert(struct rule_set *set,
                            const struct rule_series *series) {
     const struct hook *hook = set->hook;
     const struct alert_key key = rule_series_key(set, series);
+    const struct rule_series *other;
 
-    if (hook->entities == NULL || strstr(key.series, "entity_id=") == NULL) {
-        return false;
-    }
-    for (size_t i = 0; i < set->state.series.count; i++) {
-        const struct rule_series *other = &set->state.series.items[i];
-
+    for (uint32_t next = hook->entities != NULL
+                             ? find_last_of_entity(&set->state, series)
+                             : 0;
+         next != 0; next = other->next_entity) {
+        other = &set->state.series.items[next - 1];
         /* One that has missed a recovery must not hide the next alert. */
         if (other->rule == series->rule &&
             (other->phase == RULE_FIRING
@@ -496,10 +529,12 @@ void rule_series_set_phase(struct rule_set *set, struct rule_series *series,
             series->gate->end = GATE_OPEN;
         }
     } else if (was_firing) {
-        series->ended_ms =
-            series->gate != NULL && series->gate->end != GATE_OPEN
-                ? series->gate->at_ms
-                : series->last_ms;
+        series->ended_ms = rule_series_end_ms(series);
+        if (series->is_superseded) { /* it has not recovered */
+            end_alert(set, series, series->ended_ms, "");
+            series->is_reported = false;
+            return;
+        }
         note_end(set, series);
     } else {
         return;
@@ -558,51 +593,51 @@ static void list_past_alert(struct alert_store *store,
 /* Describes the excursion as the series would have at its start and its end. */
 static void describe_past(const struct rule_set *set,
                           struct rule_series *series,
-                          const struct late_excursion *excursion,
+                          const struct replay_result *found,
                           struct rule_report reports[2],
                           char text[ALERT_TEXT_SIZE]) {
     const struct rule_series present = *series;
-    struct rule_gate gate = {.end = excursion->end};
+    struct rule_gate gate = {.end = (enum gate_state)found->kind};
 
     series->gate = &gate;
     series->loss = LOSS_NONE;
-    series->since_ms = excursion->start_ms;
-    series->ended_ms = excursion->end_ms;
-    series->worst = excursion->worst;
+    series->since_ms = found->excursion.start_ms;
+    series->ended_ms = found->excursion.end_ms;
+    series->worst = found->excursion.worst;
     series->is_worst_partial = false;
     series->value.is_number = false;
     series->phase = RULE_FIRING;
-    rule_text_copy(excursion->fired_value, series->value.text, RULE_VALUE_SIZE);
+    rule_text_copy(found->fired_value, series->value.text, RULE_VALUE_SIZE);
     reports[0] = report_phase(set, series);
     describe_alert(set, series, text);
     describe_end(set, series, LATE_WORDS, text);
     series->phase = RULE_OK;
-    rule_text_copy(excursion->last_value, series->value.text, RULE_VALUE_SIZE);
+    rule_text_copy(found->last_value, series->value.text, RULE_VALUE_SIZE);
     reports[1] = report_phase(set, series);
-    reports[1].since_s = excursion->end_ms / 1000;
+    reports[1].since_s = found->excursion.end_ms / 1000;
     *series = present;
 }
 
 void rule_series_report_past(struct rule_set *set, struct rule_series *series,
-                             const struct late_excursion *excursion,
+                             const struct replay_result *found,
                              const struct alert *listed,
                              enum event_reach reach) {
     const struct alert_key key = rule_series_key(set, series);
     bool is_silenced = hook_is_silenced(set->hook, key);
     struct rule_report reports[2];
     char text[ALERT_TEXT_SIZE];
-    const struct alert past = {key, excursion->start_ms / 1000,
-                               excursion->end_ms / 1000, wall_clock_s(),
+    const struct alert past = {key, found->excursion.start_ms / 1000,
+                               found->excursion.end_ms / 1000, wall_clock_s(),
                                .text = text};
 
-    describe_past(set, series, excursion, reports, text);
+    describe_past(set, series, found, reports, text);
     if (listed == NULL) {
         list_past_alert(&set->hook->alerts, &past);
     }
     series->rule->fired_count += reach == EVENT_FOR_ALL;
     /* Only a postponed recovery still needs the end of the last alert. */
     if (!series->is_reported) {
-        series->ended_ms = rule_max(series->ended_ms, excursion->end_ms);
+        series->ended_ms = rule_max(series->ended_ms, found->excursion.end_ms);
     }
     for (size_t i = 0; i < 2; i++) {
         struct rule_report *report = &reports[i];
@@ -625,7 +660,7 @@ void rule_series_report_past(struct rule_set *set, struct rule_series *series,
 }
 
 void rule_series_correct_past(struct rule_set *set, struct rule_series *series,
-                              const struct late_excursion *excursion,
+                              const struct replay_result *found,
                               const struct alert *listed) {
     const struct rule_words words = rule_series_words(set, series);
     struct rule_report report = {REPORT_RECOVERED,
@@ -643,14 +678,14 @@ void rule_series_correct_past(struct rule_set *set, struct rule_series *series,
     char text[ALERT_TEXT_SIZE];
 
     end = end != NULL ? end : strstr(listed->text, RULE_WORST_WORDS);
-    (void)snprintf(text, sizeof text,
-                   "%.*s" ALERT_CORRECTED_WORDS RULE_WORST_WORDS "%s%s",
-                   (int)(end - listed->text), listed->text,
-                   rule_number_text(excursion->worst, number), words.unit);
     (void)snprintf(
-        report.headline, sizeof report.headline, " reached %.30s%s",
-        rule_number_round(series->rule->setting, excursion->worst, number),
-        words.unit);
+        text, sizeof text, "%.*s" ALERT_CORRECTED_WORDS RULE_WORST_WORDS "%s%s",
+        (int)(end - listed->text), listed->text,
+        rule_number_text(found->excursion.worst, number), words.unit);
+    (void)snprintf(report.headline, sizeof report.headline, " reached %.30s%s",
+                   rule_number_round(series->rule->setting,
+                                     found->excursion.worst, number),
+                   words.unit);
     (void)snprintf(report.remark, sizeof report.remark, ": it%s" LATE_WORDS,
                    report.headline);
     past.key = rule_series_key(set, series); /* the list frees `listed` */

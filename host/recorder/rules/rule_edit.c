@@ -251,6 +251,9 @@ bool rule_edit_pass_on(struct rule_set *set, struct rule *rules, size_t count,
         if (heir == NULL || heir->rule == NULL) {
             continue;
         }
+        if (!has_heirs) { /* samples do not follow their series */
+            rule_batch_resume(set, 0);
+        }
         has_heirs = true;
         if (!pass_series(set, i, *heir)) {
             rule_series_retire(set, &set->state.series.items[i],

@@ -22,13 +22,6 @@ struct gate_change {
     bool is_met;
 };
 
-/* A sample that waits for the partner. Its pointers are not used. */
-struct waiting_sample {
-    struct rule_sample sample;
-    struct rule_row row;
-    struct rule_value value;
-};
-
 /* Only the series of a rule with a schedule or a second condition have one. */
 struct rule_gate {
     int64_t at_ms;     /* the timestamp up to which changes have been applied */
@@ -46,7 +39,7 @@ struct rule_gate {
     uint32_t best;     /* the number + 1 of the one that agrees best; or 0 */
     unsigned score;    /* of that one */
     bool is_tied;
-    ARRAY(struct waiting_sample) waiting;
+    struct kept_samples waiting; /* for the partner */
 
     /* Of a second series: */
     bool is_partner;
@@ -72,8 +65,22 @@ static inline bool rule_gate_has_waiting(const struct rule_series *series) {
 
 /* A partner may report only changes, and the first sample may be waiting. */
 static inline bool rule_gate_keeps_series(const struct rule_series *series) {
-    return rule_gate_has_waiting(series) ||
+    return rule_gate_has_waiting(series) || series->is_deferred ||
            (series->gate != NULL && series->gate->is_partner);
+}
+
+/* The end of the alert of a series that is about to stop firing. */
+static inline int64_t rule_series_end_ms(const struct rule_series *series) {
+    return series->gate != NULL && series->gate->end != GATE_OPEN
+               ? series->gate->at_ms
+               : series->last_ms;
+}
+
+/* The hidden rule of a second condition has the even number before its rule. */
+static inline size_t rule_set_number(const struct rule_set *set,
+                                     const struct rule *rule) {
+    return rule->first != NULL ? 2 * (size_t)(rule->first - set->rules.items)
+                               : 2 * (size_t)(rule - set->rules.items) + 1;
 }
 
 /* ==== Gates (rule_gate.c) ================================================= */
@@ -88,22 +95,15 @@ bool rule_gate_claim(struct rule_series *series);
 
 /* The others in this part require a gate. */
 
-/* Precedes a sample. The previous value has held for `held_ms`. */
-void rule_gate_reach(struct rule_set *set, struct rule_series *series,
-                     const struct rule_sample *sample, int64_t held_ms);
-/* Precedes a stored sample. Returns false if newer ones are waiting. */
-bool rule_gate_restore(struct rule_series *series,
-                       const struct rule_sample *sample);
-/* The sample becomes the held value, and has compared so since `since_ms`. */
-void rule_gate_note_value(struct rule_set *set, struct rule_series *series,
-                          const struct rule_sample *sample, int64_t since_ms);
-/* Follows a sample. */
-void rule_gate_settle(struct rule_set *set, struct rule_series *series);
-/* Updates a gate that was left alone because no value met the limit. */
-void rule_gate_refresh(struct rule_set *set, struct rule_series *series);
-/* Applies the changes that the clock has passed. Returns `held_ms` or less. */
-int64_t rule_gate_pass_time(struct rule_set *set, struct rule_series *series,
-                            int64_t held_ms, int64_t now_s);
+/* The state at a timestamp, and the later one at which it can change. */
+enum gate_state rule_gate_find_state(struct rule_set *set,
+                                     struct rule_series *series,
+                                     int64_t time_ms, int64_t *next_ms);
+/* Takes the gate back to a change of the partner that it has not seen. */
+void rule_gate_rewind(struct rule_set *set, struct rule_series *series);
+/* Holds the last value up to `until_ms`, or as far as the partner is known. */
+void rule_gate_pass_time(struct rule_set *set, struct rule_series *series,
+                         int64_t until_ms, int64_t now_s);
 /* Turns the report of a recovery into that of an end, if it was one. */
 void rule_gate_amend_report(const struct rule_series *series, const char *value,
                             struct rule_report *report);
@@ -118,8 +118,9 @@ void rule_partner_forget(struct rule *rule);
 /* Notes for rule_explain() which series lack a partner. */
 void rule_partner_survey(struct rule_set *set, int64_t now_s);
 
-/* Replaces the changes from its time on. */
-void rule_partner_add_change(struct rule_gate *gate, struct gate_change change);
+/* Replaces the changes from its time on, and keeps at most `count_max`. */
+void rule_partner_add_change(struct rule_gate *gate, struct gate_change change,
+                             size_t count_max);
 /* Notes the newest sample of a second series. */
 void rule_partner_put(struct rule_set *set, struct rule_series *partner,
                       struct gate_change change);
@@ -132,6 +133,9 @@ int64_t rule_partner_delay_s(const struct rule_set *set,
 
 /* ==== Waiting samples (rule_waiting.c) ==================================== */
 
+/* Whether the sample can start, continue or end the condition. */
+bool rule_sample_matters(const struct rule_series *series,
+                         const struct rule_sample *sample);
 /* Returns false if the sample is to be applied now. Requires a gate. */
 bool rule_waiting_put(struct rule_set *set, struct rule_series *series,
                       const struct rule_sample *sample);

@@ -32,7 +32,7 @@ void rule_gate_free(struct rule_state *state, struct rule_series *series) {
 }
 
 static int print_waiting(struct qres_buffer *records,
-                         const struct waiting_sample *waiting) {
+                         const struct kept_sample *waiting) {
     const struct rule_sample *sample = &waiting->sample;
     const struct rule_row *row = &waiting->row;
     char value[RULE_VALUE_SIZE];
@@ -126,13 +126,14 @@ static void parse_change(struct rule_gate *gate, char *text) {
 
     if (parse_fields(text, fields, 2, numbers, 2)) {
         rule_partner_add_change(
-            gate, (struct gate_change){numbers[0], numbers[1] != 0});
+            gate, (struct gate_change){numbers[0], numbers[1] != 0},
+            GATE_CHANGE_MAX);
     }
 }
 
 static void parse_waiting(struct rule_state *state, struct rule_gate *gate,
                           char *text) {
-    struct waiting_sample read = {0};
+    struct kept_sample read = {0};
     char *fields[WAITING_VALUE + 1];
     int64_t numbers[WAITING_VALUE];
     uint64_t flags;

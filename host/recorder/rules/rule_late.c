@@ -232,13 +232,15 @@ static void check_overlap(void *context, struct alert *alert) {
 /* For an excursion that people know of, but perhaps not how bad it was. */
 static void correct_worst(struct late_review *review,
                           struct rule_series *series,
-                          const struct late_excursion *excursion,
+                          const struct replay_result *found,
                           const struct overlap_search *search) {
+    const struct rule_excursion *excursion = &found->excursion;
+
     if (series->phase == RULE_FIRING && excursion->end_ms > series->since_ms) {
         rule_update_value(review->set, series, excursion->worst);
     } else if (search->worst_alert != NULL &&
                rule_is_much_worse(series, excursion->worst, search->worst)) {
-        rule_series_correct_past(review->set, series, excursion,
+        rule_series_correct_past(review->set, series, found,
                                  search->worst_alert);
         review->reach = review->has_reported ? review->reach : EVENT_TALLY;
         review->has_reported = true;
@@ -247,7 +249,8 @@ static void correct_worst(struct late_review *review,
 
 static void report_excursion(struct late_review *review,
                              struct rule_series *series,
-                             const struct late_excursion *excursion) {
+                             const struct replay_result *found) {
+    const struct rule_excursion *excursion = &found->excursion;
     struct alert_list *list = &review->set->hook->alerts.list;
     struct late_load *load = series->late;
     struct overlap_search search = {
@@ -269,7 +272,7 @@ static void report_excursion(struct late_review *review,
         check_overlap(&search, active);
     }
     if (search.is_reported) {
-        correct_worst(review, series, excursion, &search);
+        correct_worst(review, series, found, &search);
         return;
     }
     /* A crash may have cost the list its newest alert, but not the series. */
@@ -286,41 +289,11 @@ static void report_excursion(struct late_review *review,
         load->withheld_ms =
             rule_max(excursion->end_ms, excursion->start_ms + 1000);
     }
-    rule_series_report_past(review->set, series, excursion, search.withheld,
-                            reach);
+    rule_series_report_past(review->set, series, found, search.withheld, reach);
     if (!review->has_reported || review->reach != EVENT_FOR_ALL) {
         review->reach = reach;
     }
     review->has_reported = true;
-}
-
-/* Returns false if the store lacks the rows that decide it. */
-static bool extend_condition(struct rule_set *set, struct rule_series *series,
-                             const struct late_excursion *open) {
-    rule_gate_refresh(set, series);
-    if (open->start_ms > series->late->to_ms ||
-        open->start_ms < series->ended_ms || rule_gate_is_closed(series)) {
-        return true;
-    }
-    /* A gate can start the condition after the last sample. */
-    if (open->end_ms < series->last_ms &&
-        (series->phase == RULE_OK || open->end_ms < series->since_ms)) {
-        return false;
-    }
-    if (series->phase == RULE_FIRING) {
-        rule_update_value(set, series, open->worst);
-    } else if (series->phase == RULE_OK ||
-               rule_is_worse(series->rule->setting, open->worst,
-                             series->worst)) {
-        series->worst = open->worst;
-    }
-    if (series->phase == RULE_OK ||
-        (series->phase == RULE_PENDING && open->start_ms < series->since_ms)) {
-        series->since_ms = open->start_ms;
-        rule_series_set_phase(set, series, RULE_PENDING);
-        rule_series_hold(set, series, 1);
-    }
-    return true;
 }
 
 /* A review that is not finished is repeated. */
@@ -341,34 +314,21 @@ static bool is_current(const struct late_review *review) {
 static void read_replay_line(struct late_review *review, char *line) {
     const struct rule_setting *setting = review->rule->setting;
     struct rule_set *set = review->set;
-    char *fields[REPLAY_FIELD_COUNT];
-    struct late_excursion found;
+    struct replay_result found;
     struct rule_series *series;
-    int64_t kind;
 
-    if (!alert_split(line, fields, REPLAY_FIELD_COUNT) ||
-        !scalar_parse_integer(fields[REPLAY_KIND], 0, REPLAY_INCOMPLETE,
-                              &kind) ||
-        !scalar_parse_integer(fields[REPLAY_START], INT64_MIN, INT64_MAX,
-                              &found.start_ms) ||
-        !scalar_parse_integer(fields[REPLAY_END], INT64_MIN, INT64_MAX,
-                              &found.end_ms) ||
-        !scalar_read_real(qres_cell_of(fields[REPLAY_WORST]), &found.worst)) {
+    if (!rule_result_parse(set, line, &found)) {
         return;
     }
     series = rule_state_find(
-        &set->state,
-        &(struct rule_subject){setting->fingerprint, setting->name,
-                               review->stream, fields[REPLAY_SERIES]});
+        &set->state, &(struct rule_subject){setting->fingerprint, setting->name,
+                                            review->stream, found.series});
     if (series == NULL || series->rule == NULL || series->late == NULL ||
         series->late->from_ms == LATE_NONE) {
         review->has_reported = false;
         return;
     }
-    found.fired_value = fields[REPLAY_FIRED_VALUE];
-    found.last_value = fields[REPLAY_LAST_VALUE];
-    if (kind < REPLAY_MET) {
-        found.end = (enum gate_state)kind;
+    if (found.kind < REPLAY_MET) {
         report_excursion(review, series, &found);
         return;
     }
@@ -377,8 +337,10 @@ static void read_replay_line(struct late_review *review, char *line) {
         review->has_reported = false;
     }
     finish_review(set, series,
-                  kind == REPLAY_OK || (kind == REPLAY_MET &&
-                                        extend_condition(set, series, &found)));
+                  found.kind == REPLAY_OK ||
+                      (found.kind == REPLAY_MET &&
+                       (found.excursion.start_ms > series->late->to_ms ||
+                        rule_evaluate_open(set, series, &found.excursion))));
 }
 
 /* Reads whole series, or a stop could leave `recovered` as the last event. */

@@ -32,16 +32,6 @@ struct late_load {
     uint8_t attempts;  /* reviews that found the store incomplete */
 };
 
-/* An excursion in the stored rows. */
-struct late_excursion {
-    int64_t start_ms;
-    int64_t end_ms; /* or the last sample, if it has not ended */
-    double worst;
-    const char *fired_value;
-    const char *last_value;
-    enum gate_state end; /* GATE_OPEN: a recovery */
-};
-
 /* ==== Loads and reviews (rule_late.c) ===================================== */
 
 /* For a sample that is older than the newest, or one of a late series. */
@@ -61,18 +51,6 @@ void rule_late_tick(struct rule_set *set, int64_t now_s);
 
 #define REPLAY_TIME_MAX_S INT64_C(9000000000) /* fits in nanoseconds */
 
-/* The fields of a line. */
-enum replay_field {
-    REPLAY_KIND,
-    REPLAY_SERIES,
-    REPLAY_START,
-    REPLAY_END,
-    REPLAY_WORST,
-    REPLAY_FIRED_VALUE,
-    REPLAY_LAST_VALUE,
-    REPLAY_FIELD_COUNT
-};
-
 enum replay_kind {
     REPLAY_RECOVERED = GATE_OPEN,
     REPLAY_OUTSIDE = GATE_OUTSIDE,
@@ -80,19 +58,38 @@ enum replay_kind {
     /* One of these is the last line of a series. */
     REPLAY_MET,
     REPLAY_OK,
-    REPLAY_INCOMPLETE
+    REPLAY_INCOMPLETE,
+    REPLAY_MATCH /* of a rule; its third and last field is an enum rule_match */
 };
+
+/* A line of the child: an excursion that has ended, or a series' state. */
+struct replay_result {
+    enum replay_kind kind;
+    struct rule *rule;
+    struct rule_excursion excursion; /* a second series: from its last change */
+    bool meets_limit;                /* the last value does */
+    bool has_varied;
+    uint8_t column_rows;
+    const char *stream;
+    const char *series;
+    const char *fired_value;
+    const char *last_value;
+};
+
+/* Splits the line. Leaves `rule` NULL if its number is not one of the set. */
+bool rule_result_parse(struct rule_set *set, char *line,
+                       struct replay_result *result);
 
 /* ==== Alerts and events (rule_alerts.c) =================================== */
 
 /* Lists an excursion that is over, unless `listed` has it, and sends it. */
 void rule_series_report_past(struct rule_set *set, struct rule_series *series,
-                             const struct late_excursion *excursion,
+                             const struct replay_result *found,
                              const struct alert *listed,
                              enum event_reach reach);
 /* Gives a past alert the worst value of the excursion, and tells people. */
 void rule_series_correct_past(struct rule_set *set, struct rule_series *series,
-                              const struct late_excursion *excursion,
+                              const struct replay_result *found,
                               const struct alert *listed);
 /* Sends `firing` again, which must be the last event of a firing series. */
 void rule_series_report_present(struct rule_set *set,

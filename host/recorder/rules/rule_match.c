@@ -390,8 +390,7 @@ struct rule_series *rule_claim_series(struct rule_set *set, struct rule *rule,
     return series != NULL && rule_gate_claim(series) ? series : NULL;
 }
 
-/* Completes the sample. False if its value has another type than the rule. */
-static bool compare_sample(struct rule *rule, struct rule_sample *sample) {
+bool rule_compare_sample(struct rule *rule, struct rule_sample *sample) {
     const struct rule_setting *setting = rule->setting;
     struct series_value value = convert_value(setting, *sample->value);
     unsigned orders = setting->comparison->orders;
@@ -427,7 +426,7 @@ enum rule_fit rule_try_value(const struct rule_set *set,
     struct rule_sample sample = {.value = &value};
     bool is_reading;
 
-    if (!compare_sample(&rule, &sample) && !sample.meets_clear) {
+    if (!rule_compare_sample(&rule, &sample) && !sample.meets_clear) {
         return sample.is_unknown ? FIT_UNKNOWN : FIT_OTHER_TYPE;
     }
     is_reading = !sample.is_unknown && rule_probe_accept(set, series, &sample);
@@ -454,7 +453,7 @@ static struct rule_series *check_field(struct rule_set *set,
                                        const struct series_field *field) {
     const struct rule_setting *setting = binding->rule->setting;
     struct rule_sample sample = {.row = row, .value = &field->value};
-    bool has_type = compare_sample(binding->rule, &sample);
+    bool has_type = rule_compare_sample(binding->rule, &sample);
     char label[SERIES_LABEL_SIZE];
     struct rule_series *series;
 

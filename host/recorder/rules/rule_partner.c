@@ -380,18 +380,24 @@ void rule_partner_survey(struct rule_set *set, int64_t now_s) {
 
 size_t rule_partner_count_changes(const struct rule_gate *gate,
                                   int64_t time_ms) {
-    size_t count = gate->changes.count;
+    size_t low = 0;
 
-    while (count != 0 && gate->changes.items[count - 1].time_ms > time_ms) {
-        count--;
+    for (size_t high = gate->changes.count; low < high;) {
+        size_t middle = (low + high) / 2;
+
+        if (gate->changes.items[middle].time_ms <= time_ms) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
     }
-    return count;
+    return low;
 }
 
-void rule_partner_add_change(struct rule_gate *gate,
-                             struct gate_change change) {
+void rule_partner_add_change(struct rule_gate *gate, struct gate_change change,
+                             size_t count_max) {
     gate->changes.count = rule_partner_count_changes(gate, change.time_ms - 1);
-    if (gate->changes.count == GATE_CHANGE_MAX) {
+    if (gate->changes.count == count_max) {
         ARRAY_REMOVE(&gate->changes, 0, 1);
     }
     (void)ARRAY_PUSH(&gate->changes, change);
@@ -407,7 +413,8 @@ void rule_partner_put(struct rule_set *set, struct rule_series *partner,
     /* A later one shows that the sender's clock was set back. */
     if (last == NULL || last->is_met != change.is_met ||
         last->time_ms > partner->last_ms) {
-        rule_partner_add_change(gate, change);
+        rule_partner_add_change(gate, change,
+                                set->hook != NULL ? GATE_CHANGE_MAX : SIZE_MAX);
         gate->unsaved_ms = rule_min(gate->unsaved_ms, change.time_ms);
         rule_state_touch(&set->state, partner);
     }

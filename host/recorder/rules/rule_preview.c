@@ -24,7 +24,6 @@ struct preview_alert {
 
 struct preview {
     struct replay replay; /* first, for the callbacks */
-    int64_t from_s;
     int64_t now_s;
     int64_t first_ms; /* of the values in that period */
     uint64_t deadline_ms;
@@ -40,7 +39,7 @@ static void count_alert(struct replay *replay, const struct rule_series *series,
     struct preview *preview = (struct preview *)replay;
     struct preview_alert *place = preview->examples + preview->example_count;
 
-    if (end_ms < preview->from_s * 1000) {
+    if (end_ms < preview->replay.from_s * 1000) {
         return;
     }
     preview->fired_count++;
@@ -58,7 +57,6 @@ static void count_alert(struct replay *replay, const struct rule_series *series,
 static void on_preview_sample(struct rule_set *set, struct rule_series *series,
                               const struct rule_sample *sample) {
     struct preview *preview = (struct preview *)set;
-    struct replay *replay = &preview->replay;
 
     /* Reading cannot be interrupted, and a partial count would mislead. */
     if (++preview->sample_count % SAMPLES_PER_TIMEOUT == 0 &&
@@ -75,46 +73,23 @@ static void on_preview_sample(struct rule_set *set, struct rule_series *series,
     if (series->rule->first == NULL && !sample->is_unknown) {
         preview->first_ms = rule_min(preview->first_ms, sample->row->time_ms);
     }
-    replay->has_failed |=
-        ARRAY_PAD(&replay->tracks, set->state.series.count) != QRES_OK;
     replay_put_sample(set, series, sample);
 }
 
-static void read_streams(struct preview *preview) {
-    struct rule_set *set = &preview->replay.set;
-    struct rule *rule = set->rules.items;
+static void read_streams(struct replay *replay) {
+    struct string_array names = {0};
     struct dir_list streams;
     const char *stream;
 
-    (void)archive_list_streams(&streams, set->directory);
+    (void)archive_list_streams(&streams, replay->set.directory);
     while ((stream = dir_list_next(&streams)) != NULL) {
-        if (stream_name_is_stored(stream) &&
-            rule_names_stream(set, rule, stream)) {
-            replay_read_stream(&preview->replay, stream, preview->from_s,
-                               preview->now_s + 1);
+        if (stream_name_is_stored(stream)) {
+            replay->has_failed |= string_array_add(&names, stream) != QRES_OK;
         }
     }
     dir_list_close(&streams);
-}
-
-/* A first pass finds all series, and the changes of the second condition. */
-static void pair_all_series(struct preview *preview) {
-    struct replay *replay = &preview->replay;
-    struct rule_series *all;
-
-    replay->reads_partners = true;
-    read_streams(preview);
-    replay->reads_partners = false;
-    all = replay->set.state.series.items;
-    for (size_t i = 0; i < replay->tracks.count; i++) {
-        const struct rule_series *partner =
-            rule_partner_find(&replay->set, &all[i]);
-
-        replay->tracks.items[i].partner =
-            partner != NULL ? (size_t)(partner - all) : REPLAY_UNPAIRED;
-        all[i].gate->created_s = 0; /* it need not wait for its partner */
-    }
-    rule_partner_survey(&replay->set, preview->now_s);
+    replay_read(replay, names.items, names.count);
+    string_array_free(&names);
 }
 
 static void finish_all_series(struct preview *preview) {
@@ -123,11 +98,18 @@ static void finish_all_series(struct preview *preview) {
     for (size_t i = 0; i < replay->tracks.count; i++) {
         struct rule_series *series = &replay->set.state.series.items[i];
 
-        replay_hold_until(replay, series, preview->now_s * 1000);
+        if (series->gate != NULL) {
+            series->gate->created_s = 0; /* it need not wait for its partner */
+        }
+        if (series->seen_s != 0) {
+            rule_evaluate_until(&replay->set, series, preview->now_s * 1000,
+                                INT64_MIN);
+        }
         if (series->phase == RULE_FIRING) {
             count_alert(replay, series, REPLAY_MET, INT64_MAX);
         }
     }
+    rule_partner_survey(&replay->set, preview->now_s);
 }
 
 static void write_example(struct json *json, const struct rule_set *set,
@@ -160,7 +142,7 @@ static void print_preview(const struct preview *preview) {
     json_open_compact(&json, NULL, '{');
     json_count_or_null(
         &json, "from_ms", preview->first_ms != INT64_MAX,
-        (uint64_t)rule_max(preview->first_ms, preview->from_s * 1000));
+        (uint64_t)rule_max(preview->first_ms, preview->replay.from_s * 1000));
     json_integer(&json, "to_ms", preview->now_s * 1000);
     json_count(&json, "series", rule_count_series(set->rules.items));
     json_count(&json, "fired", preview->fired_count);
@@ -181,21 +163,16 @@ static void print_preview(const struct preview *preview) {
 int rule_preview_print(char **words) {
     struct preview preview = {
         {.set = {.directory = words[0], .on_sample = on_preview_sample},
-         .on_excursion = count_alert,
-         .sorts_in_runs = true},
+         .on_excursion = count_alert},
         .now_s = wall_clock_s(),
         .first_ms = INT64_MAX,
         .deadline_ms = monotonic_ms() + 1000 * strtoull(words[2], NULL, 10)};
 
-    preview.from_s = preview.now_s - PREVIEW_S;
-    replay_open(&preview.replay, words[1]);
-    if (!preview.replay.has_failed) {
-        if (preview.replay.setting->second != NULL) {
-            pair_all_series(&preview);
-        }
-        read_streams(&preview);
-        finish_all_series(&preview);
-    }
+    preview.replay.from_s = preview.now_s - PREVIEW_S;
+    preview.replay.end_s = preview.now_s + 1;
+    (void)replay_open(&preview.replay, words + 1, 1);
+    read_streams(&preview.replay);
+    finish_all_series(&preview);
     if (preview.replay.has_failed) {
         (void)fputs("n503 memory out of memory", stdout);
     } else {

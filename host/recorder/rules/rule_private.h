@@ -107,6 +107,15 @@ struct rule_sample {
     bool meets_clear; /* it keeps a firing rule firing */
 };
 
+/* A sample that outlasts its row. rule_kept_view() sets its pointers. */
+struct kept_sample {
+    struct rule_sample sample;
+    struct rule_row row;
+    struct rule_value value;
+    size_t order;    /* of arrival; the last sample with a timestamp counts */
+    uint32_t series; /* its number; NAME_NONE: it was removed */
+};
+
 /* Finds or adds a series of the rule. NULL without memory. */
 struct rule_series *rule_claim_series(struct rule_set *set, struct rule *rule,
                                       const char *stream, const char *label);
@@ -136,6 +145,8 @@ enum rule_kinship rule_relate_streams(struct rule_set *set,
 /* Whether only a * that has since been quoted can have matched the subject. */
 bool rule_was_narrowed(const struct rule *rule, struct rule_subject subject);
 
+/* Completes the sample. False if its value has another type than the rule. */
+bool rule_compare_sample(struct rule *rule, struct rule_sample *sample);
 /* Applies a row to one rule, if that selects its tags and this class. */
 void rule_check_row(struct rule_set *set, struct rule_binding *binding,
                     const struct rule_row *row, const struct series_row *values,
@@ -202,6 +213,7 @@ void rule_scan_stop(struct rule_set *set);
 
 /* ==== Time (rule_series.c) ================================================ */
 
+/* Applies a live sample, or keeps it until its time or partner is known. */
 void rule_series_put(struct rule_set *set, struct rule_series *series,
                      const struct rule_sample *sample);
 /* The same, but it trusts any timestamp. */
@@ -210,13 +222,11 @@ void rule_series_put_dated(struct rule_set *set, struct rule_series *series,
 /* The same, but it does not wait for a second condition. */
 void rule_series_put_paired(struct rule_set *set, struct rule_series *series,
                             const struct rule_sample *sample);
-/* Fires if the duration ends while the last sample holds for `held_ms`. */
-void rule_series_hold(struct rule_set *set, struct rule_series *series,
-                      int64_t held_ms);
-/* The newest stored sample. If it meets the limit, all since `since_ms` do. */
+/* The newest stored sample. It applies unless the series has a later one. */
 void rule_series_put_stored(struct rule_set *set, struct rule_series *series,
-                            const struct rule_sample *sample, int64_t since_ms,
-                            double worst);
+                            const struct rule_sample *sample);
+/* Removes a forward step of the recorder's clock from all durations. */
+void rule_clock_check(struct rule_set *set, int64_t now_s);
 /* Fires if the held value completes the duration, and sends what is due. */
 void rule_series_tick(struct rule_set *set, struct rule_series *series,
                       int64_t now_s);
@@ -231,12 +241,54 @@ int64_t rule_series_awaited_s(const struct rule_set *set,
 bool rule_series_is_settled(const struct rule_set *set,
                             const struct rule_series *series, int64_t now_s);
 
-/* Whether the sample starts or continues the condition in this phase. */
-bool rule_sample_meets(const struct rule_sample *sample,
-                       const struct rule_setting *setting,
-                       enum rule_phase phase);
+/* ==== Batches (rule_batch.c) ============================================== */
+
+void rule_kept_fill(struct kept_sample *kept, const struct rule_sample *sample);
+/* The result is valid as long as both arguments. */
+const struct rule_sample *rule_kept_view(struct kept_sample *kept,
+                                         struct series_value *value);
+/* For qsort(). */
+int rule_kept_compare(const void *left, const void *right);
+
+/* For the recorder's `on_sample`. */
+void rule_batch_put(struct rule_set *set, struct rule_series *series,
+                    const struct rule_sample *sample);
+void rule_batch_apply(struct rule_set *set);
+/* Applies the deferred samples if their wait is over, or if `now_s` is 0. */
+void rule_batch_resume(struct rule_set *set, int64_t now_s);
+
+/* ==== The evaluator (rule_evaluator.c) ==================================== */
+
+/* An excursion in the stored rows. */
+struct rule_excursion {
+    int64_t start_ms;
+    int64_t end_ms; /* or the last sample, if it has not ended */
+    double worst;
+};
+
 /* Whether `a` is further beyond the threshold than `b`. */
 bool rule_is_worse(const struct rule_setting *setting, double a, double b);
+/* Whether the sample would start or continue the condition. */
+bool rule_sample_meets(const struct rule_series *series,
+                       const struct rule_sample *sample);
+/* Holds the last value. No window that closes by `void_ms` fires the rule. */
+void rule_evaluate_until(struct rule_set *set, struct rule_series *series,
+                         int64_t until_ms, int64_t void_ms);
+/* Holds it up to a sample, which follows it by `step_ms` of elapsed time. */
+void rule_evaluate_step(struct rule_set *set, struct rule_series *series,
+                        const struct rule_sample *sample, int64_t step_ms);
+/* Applies that sample, once the series has its `last_ms` and `value`. */
+void rule_evaluate_sample(struct rule_set *set, struct rule_series *series,
+                          const struct rule_sample *sample);
+/* For a further value within the present condition, if there is one. */
+void rule_evaluate_worst(struct rule_set *set, struct rule_series *series,
+                         double number);
+/*
+ * Continues an excursion that has not ended in the stored rows. Returns false
+ * if those end too early to show that it is the present one.
+ */
+bool rule_evaluate_open(struct rule_set *set, struct rule_series *series,
+                        const struct rule_excursion *open);
 
 /* ==== Error codes (rule_probe.c) ========================================== */
 

@@ -2,257 +2,151 @@
  * rule_scan.c: starts the rules from the newest stored values.
  *
  * Module: recorder/rules. Spec: spec/alerts.md 7.5. A child process reads the
- * rows, so that ingestion never waits for the archive. It prints a line for
- * each series, and one for each rule.
+ * rows (rule_replay.c). It prints a line for each series and for each rule.
  */
-#include <inttypes.h>
 #include <signal.h>
 
 #include "behaviour_table.h"
 #include "own_program.h"
-#include "rule_gate_private.h"
+#include "rule_late_private.h"
 #include "settings.h"
 #include "wall_clock.h"
 
-#define STREAM_ROW_COUNT 1000000
-#define OUTPUT_SIZE      65536
-/* A new rule has no saved values, and a battery may report once a month. */
-#define NEW_RULE_ROW_COUNT       50000000
-#define NEW_RULE_TABLE_ROW_COUNT 3000000
+#define OUTPUT_SIZE 65536
 
-enum scan_field {
-    SCAN_RULE,
-    SCAN_LEVEL, /* thresholds met: clear, limit; alone, an enum rule_match */
-    SCAN_SINCE,
-    SCAN_LAST,
-    SCAN_WORST,
-    SCAN_COLUMN_ROWS,
-    SCAN_STREAM,
-    SCAN_SERIES,
-    SCAN_VALUE,
-    SCAN_FIELD_COUNT
+enum result_field {
+    RESULT_KIND,
+    RESULT_RULE,
+    RESULT_START,
+    RESULT_END,
+    RESULT_FLAGS, /* 1: the last value meets the limit; 2: has_varied */
+    RESULT_COLUMN_ROWS,
+    RESULT_WORST, /* the fields before it are integers */
+    RESULT_STREAM,
+    RESULT_SERIES,
+    RESULT_FIRED_VALUE,
+    RESULT_LAST_VALUE,
+    RESULT_FIELD_COUNT
 };
 
-/* The hidden rule of a second condition has the even number before its rule. */
-static size_t number_rule(const struct rule_set *set, const struct rule *rule) {
-    return rule->first != NULL ? 2 * (size_t)(rule->first - set->rules.items)
-                               : 2 * (size_t)(rule - set->rules.items) + 1;
+/* ---- the child's lines -------------------------------------------------- */
+
+static struct rule *find_rule(struct rule_set *set, int64_t number) {
+    if (number < 0 || (uint64_t)number / 2 >= set->rules.count) {
+        return NULL;
+    }
+    return number % 2 == 0 ? set->rules.items[number / 2].second
+                           : &set->rules.items[number / 2];
 }
 
-/* ---- the child ---------------------------------------------------------- */
+bool rule_result_parse(struct rule_set *set, char *line,
+                       struct replay_result *result) {
+    const bool is_match = line[0] - '0' == REPLAY_MATCH;
+    const size_t count = is_match ? RESULT_END : RESULT_WORST;
+    char *fields[RESULT_FIELD_COUNT] = {0};
+    int64_t numbers[RESULT_WORST] = {0};
+    bool is_valid =
+        alert_split(line, fields, is_match ? count : RESULT_FIELD_COUNT);
 
-struct rule_scan {
-    struct rule_set set; /* first, for keep_sample() */
-    const char *flags;   /* of rules: '1' has no saved series, '-' is done */
-    const char *stream;
-    struct display_names names;
-    struct u32_array levels;  /* of each series */
-    struct u32_array samples; /* likewise */
-    uint32_t table_rows;      /* of the stream */
-};
+    for (size_t i = 0; is_valid && i < count; i++) {
+        is_valid = scalar_parse_integer(fields[i], -1000 * ALERT_TIME_MAX_S,
+                                        1000 * ALERT_TIME_MAX_S, &numbers[i]);
+    }
+    *result = (struct replay_result){
+        (enum replay_kind)numbers[RESULT_KIND],
+        find_rule(set, numbers[RESULT_RULE]),
+        {numbers[RESULT_START], numbers[RESULT_END], 0},
+        .meets_limit = (numbers[RESULT_FLAGS] & 1) != 0,
+        .has_varied = (numbers[RESULT_FLAGS] & 2) != 0,
+        .column_rows = (uint8_t)numbers[RESULT_COLUMN_ROWS],
+        .stream = fields[RESULT_STREAM],
+        .series = fields[RESULT_SERIES],
+        .fired_value = fields[RESULT_FIRED_VALUE],
+        .last_value = fields[RESULT_LAST_VALUE]};
+    return is_valid &&
+           (is_match || scalar_read_real(qres_cell_of(fields[RESULT_WORST]),
+                                         &result->excursion.worst));
+}
 
-static void keep_sample(struct rule_set *set, struct rule_series *series,
-                        const struct rule_sample *sample) {
-    struct u32_array *levels = &((struct rule_scan *)set)->levels;
-    struct u32_array *samples = &((struct rule_scan *)set)->samples;
-    const struct rule_setting *setting = series->rule->setting;
-    size_t number = (size_t)(series - set->state.series.items);
-    /* A gate may have ended the condition that `clear` would continue. */
-    bool is_met = series->gate != NULL
-                      ? sample->meets_limit
-                      : rule_sample_meets(sample, setting, series->phase);
+/* ---- stored values ------------------------------------------------------ */
 
-    if (sample->is_unknown || sample->row->time_ms < series->last_ms ||
-        !rule_probe_accept(set, series, sample) ||
-        ARRAY_PAD(samples, number + 1) != QRES_OK ||
-        ARRAY_PAD(levels, number + 1) != QRES_OK) {
+/* Whether the stored rows of the series are no account of its present. */
+static bool is_outdated(const struct rule_set *set,
+                        const struct replay_result *found, int64_t now_s) {
+    const int64_t last_s = found->excursion.end_ms / 1000;
+    const struct hook *hook = set->hook;
+
+    return last_s < rule_max(now_s - ALERT_EXPIRY_S, 1) ||
+           entity_find(hook->behaviours, found->stream, found->series)
+                   .ended_s >= last_s ||
+           (hook->sources != NULL &&
+            hook->is_imported(hook->sources, found->stream, found->series,
+                              last_s));
+}
+
+static void restore_value(struct rule_set *set, struct rule_series *series,
+                          const struct replay_result *found,
+                          struct rule_sample sample) {
+    const struct rule_excursion *open = &found->excursion;
+    const bool is_second = series->rule->first != NULL;
+    const bool was_deferred = series->is_deferred;
+    const bool is_open = is_second || found->kind == REPLAY_MET;
+    struct rule_gate *gate = series->gate;
+
+    /* The deferred samples show all that the stored ones do. */
+    if (was_deferred && open->end_ms >= series->since_ms &&
+        !(is_open && open->start_ms < series->since_ms)) {
         return;
     }
-    samples->items[number]++;
-    if (series->phase == RULE_OK || !is_met) {
-        series->since_ms = sample->row->time_ms;
-        series->worst = sample->number;
-    } else if (rule_is_worse(setting, sample->number, series->worst)) {
-        series->worst = sample->number;
+    if (is_second && series->seen_s == 0) {
+        rule_partner_put(
+            set, series,
+            (struct gate_change){open->start_ms, found->meets_limit});
+        series->since_ms = open->start_ms;
     }
-    series->phase = is_met ? RULE_PENDING : RULE_OK;
-    levels->items[number] = (uint32_t)(sample->meets_clear + is_met);
-    series->last_ms = sample->row->time_ms;
-    rule_value_keep(&series->value, sample->value);
-}
-
-static void match_stored_row(void *context, const struct series_row *row,
-                             bool is_table) {
-    struct rule_scan *scan = context;
-    const struct rule_row origin = {.stream = scan->stream,
-                                    .time_ms = row->time_ns / 1000000};
-
-    scan->table_rows += is_table;
-    rule_set_put_series(&scan->set, &origin, row);
-}
-
-/* Tables with different columns are not visited in the order of their rows. */
-static int count_column_rows(const struct rule_scan *scan, size_t number) {
-    uint32_t count = scan->samples.items[number];
-
-    if (scan->table_rows == 0) {
-        return 0;
-    }
-    return count > scan->table_rows / 2 ? (int)rule_min(count, RULE_COLUMN_ROWS)
-                                        : RULE_COLUMN_INTERMITTENT;
-}
-
-static void scan_stream(struct rule_scan *scan, const char *stream) {
-    struct rule_set *set = &scan->set;
-    struct recent_rows request = {.state = set->directory,
-                                  .stream = stream,
-                                  .end_s = wall_clock_s() + CADENCE_AHEAD_S,
-                                  .row_count = STREAM_ROW_COUNT,
-                                  .has_fields = true,
-                                  .put = match_stored_row,
-                                  .context = scan};
-    bool is_named = false;
-
-    for (size_t i = 0; i < set->rules.count && scan->flags[i] != '\0'; i++) {
-        if (scan->flags[i] != '-' &&
-            rule_names_stream(set, &set->rules.items[i], stream)) {
-            is_named = true;
-            if (scan->flags[i] == '1') {
-                request.row_count = NEW_RULE_ROW_COUNT;
-                request.table_row_count = NEW_RULE_TABLE_ROW_COUNT;
-            }
-        }
-    }
-    if (!is_named) {
-        return;
-    }
-    scan->stream = stream;
-    rule_class_learn(set, &scan->names, request);
-    recent_rows_visit(&request);
-    for (size_t i = 0; i < scan->levels.count; i++) {
-        const struct rule_series *series = &set->state.series.items[i];
-        char worst[RULE_VALUE_SIZE];
-        char value[RULE_VALUE_SIZE];
-
-        (void)printf(
-            "%zu\t%" PRIu32 "\t%" PRId64 "\t%" PRId64 "\t%s\t%d\t%s\t%s\t%s\n",
-            number_rule(set, series->rule), scan->levels.items[i],
-            series->since_ms, series->last_ms,
-            rule_number_text(series->worst, worst), count_column_rows(scan, i),
-            stream, rule_state_subject(&set->state, series).series,
-            rule_value_text(&series->value, value));
-    }
-    (void)fflush(stdout);
-    rule_state_free(&set->state);
-    ARRAY_FREE(&scan->levels);
-    ARRAY_FREE(&scan->samples);
-    scan->table_rows = 0;
-}
-
-int rule_scan_print(char **words) {
-    struct rule_scan scan = {
-        .set = {.directory = *words++, .on_sample = keep_sample}};
-    struct rule_setting *settings = NULL;
-    bool has_failed = false;
-
-    scan.flags = *words != NULL ? *words++ : "";
-    for (; *words != NULL && **words != '\0' && !has_failed; words++) {
-        const char *remedy;
-        struct rule_setting *setting = rule_setting_parse(*words, &remedy);
-
-        has_failed = setting == NULL;
-        if (setting != NULL) {
-            setting->next = settings;
-            settings = setting;
-            has_failed =
-                ARRAY_PUSH(&scan.set.rules,
-                           (struct rule){.setting = setting}) != QRES_OK;
-        }
-    }
-    has_failed = has_failed || !rule_gates_open(&scan.set);
-    for (; *words != NULL && !has_failed; words++) {
-        if (**words != '\0') {
-            scan_stream(&scan, *words);
-        }
-    }
-    for (const struct rule *rule = rule_set_next(&scan.set, NULL); rule != NULL;
-         rule = rule_set_next(&scan.set, rule)) {
-        (void)printf("%zu\t%d\n", number_rule(&scan.set, rule),
-                     (int)rule->match);
-    }
-    rule_set_close(&scan.set);
-    display_names_close(&scan.names);
-    rule_setting_free_list(settings);
-    return has_failed || fflush(stdout) != 0;
-}
-
-/* ---- the recorder ------------------------------------------------------- */
-
-static void restore_value(struct rule_set *set, struct rule *rule,
-                          char **fields, int64_t level) {
-    const struct series_value value =
-        value_of_text(qres_cell_of(fields[SCAN_VALUE]));
-    struct rule_row row = {.stream = fields[SCAN_STREAM],
-                           .now_s = wall_clock_s()};
-    struct rule_sample sample = {.row = &row,
-                                 .value = &value,
-                                 .meets_clear = level >= 1,
-                                 .meets_limit = level == 2};
-    struct rule_series *series;
-    int64_t since_ms;
-    int64_t column_rows;
-    double worst;
-
-    if (!scalar_parse_integer(fields[SCAN_LAST],
-                              rule_max(row.now_s - ALERT_EXPIRY_S, 1) * 1000,
-                              ALERT_TIME_MAX_S * 1000, &row.time_ms) ||
-        !scalar_parse_integer(fields[SCAN_SINCE], 0, row.time_ms, &since_ms) ||
-        !scalar_read_real(qres_cell_of(fields[SCAN_WORST]), &worst) ||
-        !scalar_parse_integer(fields[SCAN_COLUMN_ROWS], 0,
-                              RULE_COLUMN_INTERMITTENT, &column_rows) ||
-        entity_find(set->hook->behaviours, row.stream, fields[SCAN_SERIES])
-                .ended_s >= row.time_ms / 1000) {
-        return;
-    }
-    if (set->hook->sources != NULL &&
-        set->hook->is_imported(set->hook->sources, row.stream,
-                               fields[SCAN_SERIES], row.time_ms / 1000)) {
-        return;
-    }
-    if (!scalar_read_real(value.text, &sample.number)) {
-        sample.number = worst; /* such as a Boolean */
-    }
-    series = rule_admit_series(set, rule, &sample, qres_cell_of(""),
-                               fields[SCAN_SERIES]);
-    if (series != NULL) {
-        series->column_rows =
-            (uint8_t)rule_max(series->column_rows, column_rows);
-        rule_series_put_stored(set, series, &sample, since_ms, worst);
+    rule_series_put_stored(set, series, &sample);
+    if (found->kind == REPLAY_MET &&
+        (gate == NULL || gate->opened_ms <= open->end_ms)) {
+        /* Live samples show that no queued message is still to come. */
+        series->is_restored &= !was_deferred;
+        (void)rule_evaluate_open(set, series, open);
     }
 }
 
 static void read_scan_line(struct rule_set *set, char *line) {
-    bool has_value = strchr(line, '\t') != strrchr(line, '\t');
-    char *fields[SCAN_FIELD_COUNT];
-    struct rule *rule;
-    int64_t number;
-    int64_t level;
+    struct replay_result found;
+    struct series_value value;
+    struct rule_row row = {.now_s = wall_clock_s(), .is_retained = true};
+    struct rule_sample sample = {.row = &row, .value = &value};
+    struct rule_series *series;
 
-    if (!alert_split(line, fields, has_value ? SCAN_FIELD_COUNT : SCAN_SINCE) ||
-        !scalar_parse_integer(fields[SCAN_RULE], 0,
-                              2 * (int64_t)set->rules.count - 1, &number) ||
-        !scalar_parse_integer(fields[SCAN_LEVEL], 0, MATCH_FIELD, &level)) {
+    if (!rule_result_parse(set, line, &found) || found.rule == NULL ||
+        (found.rule->first != NULL ? found.rule->first : found.rule)
+            ->is_scanned) {
         return;
     }
-    rule = &set->rules.items[number / 2];
-    if (rule->is_scanned) {
+    if (found.kind == REPLAY_MATCH) {
+        rule_note_match(found.rule, (enum rule_match)found.excursion.start_ms);
         return;
     }
-    rule = number % 2 == 0 ? rule->second : rule;
-    if (rule != NULL && has_value) {
-        restore_value(set, rule, fields, level);
-    } else if (rule != NULL) {
-        rule_note_match(rule, (enum rule_match)level);
+    if (is_outdated(set, &found, row.now_s)) {
+        return;
+    }
+    value = value_of_text(qres_cell_of(found.last_value));
+    row.stream = found.stream;
+    row.time_ms = found.excursion.end_ms;
+    (void)rule_compare_sample(
+        &(struct rule){.setting = found.rule->setting, .match = MATCH_VALUE},
+        &sample);
+    sample.meets_limit = found.meets_limit; /* its text may be truncated */
+    sample.meets_clear |= found.meets_limit;
+    series = rule_admit_series(set, found.rule, &sample, qres_cell_of(""),
+                               found.series);
+    if (series != NULL) {
+        series->column_rows =
+            (uint8_t)rule_max(series->column_rows, found.column_rows);
+        series->has_varied |= found.has_varied;
+        restore_value(set, series, &found, sample);
     }
 }
 
@@ -283,6 +177,7 @@ static void finish_scan(struct rule_set *set) {
         set->rules.items[i].is_scanned = true;
         set->rules.items[i].is_new = false;
     }
+    rule_batch_resume(set, 0);
 }
 
 static void on_scan_exit(void *context, const struct child_result *result) {
@@ -298,17 +193,20 @@ static void on_scan_exit(void *context, const struct child_result *result) {
     }
 }
 
-static char choose_flag(const struct rule *rule) {
+/* ---- the child ---------------------------------------------------------- */
+
+static char choose_flag(struct rule *rule) {
     if (rule->is_scanned) {
         return '-';
     }
-    return rule->is_new || rule_count_series(rule) == 0 ? '1' : '0';
+    rule->lacked_series = rule->is_new || rule_count_series(rule) == 0;
+    return rule->lacked_series ? '1' : '0';
 }
 
 static void start_scan_child(struct rule_set *set,
                              const struct string_array *streams) {
     const char **words =
-        calloc(set->rules.count + streams->count + 4, sizeof *words);
+        calloc(set->rules.count + streams->count + 3, sizeof *words);
     char *flags = calloc(set->rules.count + 1, 1);
     const struct child_config config = {.loop = set->hook->loop,
                                         .subcommand = RULE_SCAN_OPTION,
@@ -330,7 +228,6 @@ static void start_scan_child(struct rule_set *set,
             words[count++] = set->rules.items[i].setting->text;
             flags[i] = choose_flag(&set->rules.items[i]);
         }
-        words[count++] = "";
         memcpy(words + count, streams->items, streams->count * sizeof *words);
         result = own_program_start(&set->scan, config);
     }

@@ -1,12 +1,15 @@
 /*
- * rule_series.c: takes one series of a rule from ok to pending to firing.
+ * rule_series.c: gives the evaluator the live samples and time of a series.
  *
  * Module: recorder/rules. Spec: spec/alerts.md 7.2. A value holds until the
- * next one, so either a later row or the clock completes a duration.
+ * next one, so either a later row or the clock completes a duration. How far
+ * the clock may count depends on the sender's delay, and on wrong clocks.
  */
+#include "base_platform.h"
 #include "rule_gate_private.h"
 #include "rule_late_private.h"
 #include "settings.h"
+#include "wall_clock.h"
 
 #define CLOCK_SLACK_S   60
 #define SAVE_INTERVAL_S 3600 /* of a series that does not change */
@@ -18,7 +21,8 @@
 #define UNDATED_PAUSE_S 2    /* ends the backlog of a file without timestamps */
 #define GAP_MIN_S       7200 /* of a gap that a buffer may fill days later */
 #define GAP_KEPT_S      86400
-#define IMPORT_WAIT_S   600 /* for the late rows of other series to end */
+#define STEP_MIN_US     2000000 /* of the clock; a smaller one may be slewing */
+#define IMPORT_WAIT_S   600     /* for the late rows of other series to end */
 
 /* ---- the sender's delay ------------------------------------------------- */
 
@@ -104,7 +108,8 @@ bool rule_series_is_settled(const struct rule_set *set,
                             const struct rule_series *series, int64_t now_s) {
     int64_t idle_s = llabs(now_s - series->seen_s);
 
-    if (series->is_restored && llabs(now_s - set->ready_s) < START_GRACE_S) {
+    if (series->is_deferred ||
+        (series->is_restored && llabs(now_s - set->ready_s) < START_GRACE_S)) {
         return false;
     }
     if (series->is_late) {
@@ -161,6 +166,54 @@ static int64_t measure_step_ms(const struct rule_series *series,
     return step_ms;
 }
 
+/* Moves a series' past by a step of the clock that dated its samples. */
+static void shift_series(struct rule_series *series, int64_t step_ms) {
+    struct rule_gate *gate = series->gate;
+
+    series->last_ms += step_ms;
+    series->newest_ms += step_ms;
+    series->since_ms += series->phase == RULE_PENDING ? step_ms : 0;
+    series->unknown_s += series->unknown_s != 0 ? step_ms / 1000 : 0;
+    if (gate != NULL) {
+        gate->at_ms += step_ms;
+        gate->opened_ms += step_ms;
+        gate->level_ms += step_ms;
+    }
+}
+
+/* A step back needs no correction, because the next sample shows it. */
+void rule_clock_check(struct rule_set *set, int64_t now_s) {
+    const int64_t offset_us = platform_real_time_us() - (int64_t)monotonic_us();
+    const int64_t step_us = offset_us - set->clock_offset_us;
+    const int64_t step_ms = step_us / 1000 * wall_clock_speed();
+    const bool has_stepped = set->clock_s != 0 && step_us >= STEP_MIN_US;
+
+    set->clock_s = now_s;
+    set->clock_offset_us = offset_us;
+    for (size_t i = 0; has_stepped && i < set->state.series.count; i++) {
+        struct rule_series *series = &set->state.series.items[i];
+        const int64_t lead_s = series->last_ms / 1000 - series->seen_s;
+        /* The sender's clock was right all along. */
+        const bool was_right = !series->is_restored && lead_s > CLOCK_SLACK_S &&
+                               llabs(lead_s - step_ms / 1000) <= BURST_PAUSE_S;
+
+        if (series->is_undated) {
+            shift_series(series, step_ms);
+        }
+        if (series->is_undated || was_right) {
+            series->seen_s += step_ms / 1000;
+            rule_state_touch(&set->state, series);
+        }
+        for (size_t k = 0;
+             series->gate != NULL && k < series->gate->waiting.count; k++) {
+            struct rule_row *row = &series->gate->waiting.items[k].row;
+
+            row->time_ms += row->has_own_time ? 0 : step_ms;
+            row->now_s += row->has_own_time ? 0 : step_ms / 1000;
+        }
+    }
+}
+
 /* ---- samples ------------------------------------------------------------ */
 
 /* Rows that continue a current series are a backlog to report, not history. */
@@ -215,101 +268,18 @@ static void note_arrival(struct rule_set *set, struct rule_series *series,
     series->seen_s = row->now_s;
     series->behind_s = 0;
     series->is_restored = false;
+    series->is_undated = !row->has_own_time;
 }
 
-void rule_series_hold(struct rule_set *set, struct rule_series *series,
-                      int64_t held_ms) {
-    const struct rule_setting *setting = series->rule->setting;
-
-    if (rule_gate_is_closed(series)) {
-        return;
-    }
-    if (setting->is_no_data && series->phase == RULE_OK) {
-        series->since_ms =
-            series->gate != NULL
-                ? rule_max(series->last_ms, series->gate->opened_ms)
-                : series->last_ms;
-    } else if (series->phase != RULE_PENDING) {
-        return;
-    }
-    if (series->last_ms + held_ms - series->since_ms > setting->duration_ms) {
-        rule_series_set_phase(set, series, RULE_FIRING);
-    }
-}
-
-bool rule_sample_meets(const struct rule_sample *sample,
-                       const struct rule_setting *setting,
-                       enum rule_phase phase) {
-    return phase == RULE_FIRING ||
-                   (phase == RULE_PENDING && setting->clears_always)
-               ? sample->meets_clear
-               : sample->meets_limit;
-}
-
-bool rule_is_worse(const struct rule_setting *setting, double a, double b) {
-    return !setting->comparison->is_for_states &&
-           ((setting->comparison->orders & RULE_ABOVE) != 0 ? a > b : a < b);
-}
-
-static inline bool is_met(const struct rule_series *series,
-                          const struct rule_sample *sample) {
-    return rule_sample_meets(sample, series->rule->setting, series->phase) &&
-           (series->phase != RULE_OK || !rule_gate_is_closed(series));
-}
-
-static void hold_until_row(struct rule_set *set, struct rule_series *series,
-                           const struct rule_sample *sample) {
-    const struct rule_row *row = sample->row;
-    int64_t step_ms = measure_step_ms(series, row);
-    int64_t jump_ms = row->time_ms - series->last_ms - step_ms;
-    /* After a start, a gap may be our own, and an undated row of any age. */
-    bool is_step_known =
-        !series->is_restored ||
-        (row->has_own_time && !series->rule->setting->is_no_data);
-
-    if (is_step_known && !sample->meets_limit) {
-        rule_series_hold(set, series, step_ms);
-    }
-    if (jump_ms != 0) {
-        series->since_ms += series->phase == RULE_PENDING ? jump_ms : 0;
-        rule_state_touch(&set->state, series);
-    }
-}
-
-static inline void note_worst(struct rule_set *set, struct rule_series *series,
-                              double number) {
-    if (series->phase == RULE_FIRING) {
-        rule_update_value(set, series, number);
-    } else if (series->phase != RULE_OK &&
-               rule_is_worse(series->rule->setting, number, series->worst)) {
-        series->worst = number;
-        rule_state_touch(&set->state, series);
-    }
-}
-
-/* Starts the condition at `since_ms`, continues it or ends it. */
 static void apply_value(struct rule_set *set, struct rule_series *series,
-                        const struct rule_sample *sample, int64_t since_ms) {
+                        const struct rule_sample *sample) {
     rule_value_keep(&series->value, sample->value);
     series->follows_unknowns = series->has_unknowns;
     series->has_unknowns = false;
-    if (series->gate != NULL) {
-        rule_gate_note_value(set, series, sample, since_ms);
-    }
     if (series->unknown_s != 0 || series->loss != LOSS_NONE) {
         rule_readings_end_loss(set, series, NULL);
     }
-    if (is_met(series, sample) == (series->phase != RULE_OK)) {
-        note_worst(set, series, sample->number);
-        return;
-    }
-    if (series->phase == RULE_OK) {
-        series->since_ms = since_ms;
-        series->worst = sample->number;
-        rule_series_set_phase(set, series, RULE_PENDING);
-    } else {
-        rule_series_set_phase(set, series, RULE_OK);
-    }
+    rule_evaluate_sample(set, series, sample);
 }
 
 static void put_unknown(struct rule_set *set, struct rule_series *series,
@@ -364,7 +334,7 @@ static inline bool reject_code(struct rule_set *set, struct rule_series *series,
 static bool confirms_phase(const struct rule_series *series,
                            const struct rule_sample *sample) {
     return series->seen_s != 0 && series->unknown_s == 0 &&
-           is_met(series, sample) ==
+           rule_sample_meets(series, sample) ==
                (series->phase != RULE_OK || rule_gate_is_stale(series)) &&
            (series->gate == NULL ||
             series->gate->meets_limit == sample->meets_limit);
@@ -399,7 +369,7 @@ static bool is_outdated(struct rule_set *set, struct rule_series *series,
     if (series->has_live_row || !is_repeat) {
         return series->has_live_row;
     }
-    if (series->phase == RULE_FIRING && !is_met(series, sample) &&
+    if (series->phase == RULE_FIRING && !rule_sample_meets(series, sample) &&
         event_limit_take(&set->log_quota, RECORDER_EVENTS_MAX,
                          sample->row->now_s)) {
         news("%s: warning: rule %s ignores a retained value of %s that may be "
@@ -424,13 +394,11 @@ static void put_retained(struct rule_set *set, struct rule_series *series,
         rule_value_keep(&series->value, sample->value);
         return;
     }
-    if (series->gate != NULL) {
-        rule_gate_reach(set, series, sample,
-                        measure_step_ms(series, sample->row));
-    }
+    rule_evaluate_step(set, series, sample,
+                       measure_step_ms(series, sample->row));
     note_lateness(set, series, sample->row);
     note_arrival(set, series, sample->row);
-    apply_value(set, series, sample, series->last_ms);
+    apply_value(set, series, sample);
 }
 
 static void put_reading(struct rule_set *set, struct rule_series *series,
@@ -453,7 +421,7 @@ static void put_reading(struct rule_set *set, struct rule_series *series,
     /* Pollers and brokers repeat a reading, whose age is then no delay. */
     if (row->time_ms == series->last_ms && confirms_phase(series, sample)) {
         rule_value_keep(&series->value, sample->value);
-        note_worst(set, series, sample->number);
+        rule_evaluate_worst(set, series, sample->number);
         return;
     }
     if (row->time_ms - series->last_ms > GAP_MIN_S * 1000 && !is_first &&
@@ -466,22 +434,14 @@ static void put_reading(struct rule_set *set, struct rule_series *series,
     } else if (is_older) {
         rule_late_cancel(set, series);
     }
-    if (series->gate != NULL) {
-        rule_gate_reach(set, series, sample, measure_step_ms(series, row));
-    }
-    if (!is_first) {
-        hold_until_row(set, series, sample);
-    }
+    rule_evaluate_step(set, series, sample, measure_step_ms(series, row));
     note_arrival(set, series, row);
     if (is_older) { /* its lag is the error of a clock */
         series->delays_s[0] = series->delays_s[1] =
             to_duration(rule_max(series->delays_s[0], lag_of(series)));
     }
-    apply_value(set, series, sample, row->time_ms);
-    if (series->phase == RULE_PENDING &&
-        row->time_ms - series->since_ms >= setting->duration_ms) {
-        rule_series_set_phase(set, series, RULE_FIRING);
-    } else if (series->is_reported != (series->phase == RULE_FIRING)) {
+    apply_value(set, series, sample);
+    if (series->is_reported != (series->phase == RULE_FIRING)) {
         (void)rule_series_notify(set, series);
     }
 }
@@ -494,9 +454,6 @@ void rule_series_put_paired(struct rule_set *set, struct rule_series *series,
         put_retained(set, series, sample);
     } else {
         put_reading(set, series, sample);
-    }
-    if (series->gate != NULL) {
-        rule_gate_settle(set, series);
     }
 }
 
@@ -527,12 +484,11 @@ void rule_series_put(struct rule_set *set, struct rule_series *series,
 }
 
 void rule_series_put_stored(struct rule_set *set, struct rule_series *series,
-                            const struct rule_sample *sample, int64_t since_ms,
-                            double worst) {
+                            const struct rule_sample *sample) {
     const struct rule_row *row = sample->row;
     int64_t time_s = rule_min(row->time_ms / 1000, row->now_s);
 
-    if (series->gate != NULL && !rule_gate_restore(series, sample)) {
+    if (rule_gate_has_waiting(series)) {
         return;
     }
     if (series->seen_s == 0) {
@@ -540,17 +496,23 @@ void rule_series_put_stored(struct rule_set *set, struct rule_series *series,
         series->is_backlog = series->is_late =
             set->late_after_s != 0 && row->now_s - time_s > set->late_after_s;
         series->pace.mark_s = time_s;
+        if (series->gate != NULL) {
+            series->gate->is_from_scan = true;
+        }
     } else if (!series->is_restored || row->time_ms <= series->newest_ms) {
         return;
     }
     if (reject_code(set, series, sample)) {
         return;
     }
+    if (series->gate != NULL && series->phase == RULE_OK &&
+        sample->meets_limit && !series->gate->meets_limit) {
+        series->gate->is_open = false; /* it was left alone */
+    }
     series->last_ms = series->newest_ms = row->time_ms;
     series->seen_s = rule_max(series->seen_s, time_s);
     rule_state_touch(&set->state, series);
-    apply_value(set, series, sample, since_ms);
-    note_worst(set, series, worst);
+    apply_value(set, series, sample);
 }
 
 /* ---- the clock ---------------------------------------------------------- */
@@ -592,13 +554,15 @@ void rule_series_tick(struct rule_set *set, struct rule_series *series,
     }
     if (rule_series_is_settled(set, series, now_s) &&
         !awaits_first_row(set, series, now_s)) {
-        int64_t held_ms = rule_series_held_s(series, now_s) * 1000;
+        int64_t until_ms =
+            series->last_ms + rule_series_held_s(series, now_s) * 1000;
 
         series->is_backlog = false;
         if (series->gate != NULL) {
-            held_ms = rule_gate_pass_time(set, series, held_ms, now_s);
+            rule_gate_pass_time(set, series, until_ms, now_s);
+        } else {
+            rule_evaluate_until(set, series, until_ms, INT64_MIN);
         }
-        rule_series_hold(set, series, held_ms);
     }
     (void)rule_series_notify(set, series);
 }

@@ -20,9 +20,18 @@
 #define SERIES_USUAL_MAX 100000 /* files can exceed a smaller max-series */
 #define RUNNING_NOTE_S   3600   /* bounds the downtime after a crash */
 
+void rule_set_flush(struct rule_set *set) {
+    rule_batch_apply(set);
+    /* The list of alerts must survive the same crashes as the state. */
+    if (set->state.changed.count != 0) {
+        alert_store_flush(&set->hook->alerts, set->hook->loop);
+    }
+    rule_state_flush(&set->state);
+}
+
 /* Follows all input. */
 static void on_check(uv_check_t *check) {
-    rule_state_flush(&((struct rule_set *)check->data)->state);
+    rule_set_flush(check->data);
 }
 
 /* ---- changes from outside ----------------------------------------------- */
@@ -269,7 +278,8 @@ bool rule_set_take_state(struct rule_set *set, const struct settings *settings,
     set->sync_s = (int64_t)settings_sync_ms(settings) / 1000;
     set->start_s = set->ready_s = wall_clock_s();
     set->directory = state;
-    set->on_sample = rule_series_put;
+    set->on_sample = rule_batch_put;
+    set->on_phase = rule_series_set_phase;
     hook->rules = settings->rules != NULL ? set : NULL;
     hook->is_redundant = rule_readings_cover_incident;
     hook->report_rule = rule_set_report;
@@ -397,6 +407,9 @@ void rule_set_tick(struct rule_set *set, enum rule_input input) {
     if (!set->is_started || state->directory == NULL) {
         return;
     }
+    rule_batch_apply(set);
+    rule_clock_check(set, now_s);
+    rule_batch_resume(set, input == RULE_INPUT_ENDED ? 0 : now_s);
     set->has_input_ended = input == RULE_INPUT_ENDED;
     if ((set->scan != NULL || input == RULE_INPUT_BEHIND) &&
         llabs(now_s - set->start_s) < LOADING_MAX_S) {
@@ -448,6 +461,8 @@ void rule_set_tick(struct rule_set *set, enum rule_input input) {
 
 void rule_set_stop(struct rule_set *set) {
     if (set->is_started && !uv_is_closing((uv_handle_t *)&set->check)) {
+        rule_batch_apply(set);
+        rule_batch_resume(set, 0);
         warn_of_problems(set);
         uv_close((uv_handle_t *)&set->check, NULL);
         rule_scan_stop(set);

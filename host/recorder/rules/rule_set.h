@@ -18,6 +18,7 @@
 struct child;
 struct display_names;
 struct held_value;
+struct kept_sample;
 struct late_load;
 struct rule_gate;
 struct rule_misfit;
@@ -97,6 +98,11 @@ struct rule_series {
     bool is_backlog;     /* `firing` waits for the end of an import */
     bool is_withheld;    /* it began to fire by late rows */
     bool is_changed;
+    bool is_batched;    /* it has samples in `batch` */
+    bool is_deferred;   /* or in `deferred`, the first at `since_ms` */
+    bool is_undated;    /* its last sample has the time of its arrival */
+    bool has_varied;    /* it is not a sensor that sends only its alarm */
+    bool is_superseded; /* it is one, and a new alarm is ending its alert */
     bool is_unknown_saved;
     bool is_back;      /* but its entity flaps, so its loss has not ended yet */
     bool has_unknowns; /* several since the last sample */
@@ -114,6 +120,8 @@ struct rule_series {
     uint32_t retained_hash; /* of the last retained value; or 0 */
     uint32_t unset_clock;   /* its number in the set + 1; or 0 */
     uint32_t burst_s;       /* the length of the last burst so far */
+    uint32_t alarm_pause_s; /* before the last sample, unless `has_varied` */
+    uint32_t next_entity;   /* in `entities`: an earlier number + 1; or 0 */
     uint32_t pause_s;       /* before the last burst of rows */
     uint32_t
         delays_s[2];   /* of the first row of that burst, and the one before */
@@ -139,6 +147,8 @@ struct rule_series {
     struct rule_value value; /* of the last sample */
 };
 
+ARRAY_STRUCT(kept_samples, struct kept_sample);
+
 /* Zeroed is empty. */
 struct rule_state {
     const char *directory;            /* NULL: nothing is saved */
@@ -146,6 +156,11 @@ struct rule_state {
     struct name_table subjects;       /* packed */
     ARRAY(struct rule_series) series; /* numbered likewise */
     struct u32_array changed;
+    struct kept_samples batch;    /* of the present read */
+    struct kept_samples deferred; /* until the stored values are known */
+    struct name_table entity_ids;
+    struct u32_array entities;  /* likewise: the last series' number + 1 */
+    size_t entity_count;        /* of series that have been examined for that */
     struct qres_buffer records; /* to append */
     uint64_t size;              /* of the file */
     size_t removed_count;       /* `removed` records since the last rewrite */
@@ -236,6 +251,7 @@ struct rule {
     unsigned near_tries;
     bool has_placeholder;
     bool has_warned;
+    bool lacked_series;  /* when the reading of its stored values began */
     bool is_scanned;     /* its stored values have been read */
     bool is_new;         /* it was added in this run, and awaits that */
     bool has_unit_alert; /* which explains why it may lack series */
@@ -272,10 +288,14 @@ struct rule_set {
     const char *directory;
     void (*on_sample)(struct rule_set *set, struct rule_series *series,
                       const struct rule_sample *sample);
-    struct child *scan;   /* or NULL */
-    struct child *review; /* of late rows; or NULL */
-    int64_t sync_s;       /* for which a row can wait to be stored */
-    uint64_t onset_count; /* of undated rows that began to meet a limit */
+    void (*on_phase)(struct rule_set *set, struct rule_series *series,
+                     enum rule_phase phase);
+    int64_t clock_s;         /* when the clock was last checked for a step */
+    int64_t clock_offset_us; /* from the monotonic clock; 0: not known */
+    struct child *scan;      /* or NULL */
+    struct child *review;    /* of late rows; or NULL */
+    int64_t sync_s;          /* for which a row can wait to be stored */
+    uint64_t onset_count;    /* of undated rows that began to meet a limit */
     ARRAY(struct rule) rules;
     struct time_zone *zone; /* of schedules; NULL without any */
     struct rule_state state;
@@ -353,6 +373,8 @@ bool rule_set_can_lock(const struct rule_set *set, const char *state);
 void rule_set_log_lockout(const char *state);
 /* Starts saving changes, and reading the stored values of these streams. */
 void rule_set_start(struct rule_set *set, const struct string_array *streams);
+/* Evaluates the samples so far, and appends the changes without a sync. */
+void rule_set_flush(struct rule_set *set);
 /* Once a second. */
 void rule_set_tick(struct rule_set *set, enum rule_input input);
 void rule_set_stop(struct rule_set *set);
@@ -444,13 +466,13 @@ void rule_watch_review(struct rule_set *set, int64_t run_s);
 /* Reads the stored values of these streams for the rules that lack them. */
 void rule_scan_start(struct rule_set *set, const struct string_array *streams);
 
-/* qresd --scan-rules STATE NEW_RULE_FLAGS RULE... "" STREAM... */
+/* ---- rule_replay.c ------------------------------------------------------ */
+
+/* qresd --scan-rules STATE NEW_RULE_FLAGS RULE... STREAM... */
 #define RULE_SCAN_OPTION "--scan-rules"
 
-/* Prints the newest stored value of each series. Returns the exit status. */
+/* Prints the state of each series. Returns the exit status. */
 int rule_scan_print(char **words);
-
-/* ---- rule_replay.c ------------------------------------------------------ */
 
 /*
  * qresd --replay-rule STATE RULE FROM END NOW STREAM PARTNER_STREAM

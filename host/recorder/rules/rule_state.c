@@ -84,6 +84,25 @@ void rule_state_touch(struct rule_state *state, struct rule_series *series) {
     }
 }
 
+static void renumber_samples(const struct rule_state *state,
+                             const struct name_table *kept,
+                             struct kept_samples *samples) {
+    for (size_t i = 0; i < samples->count; i++) {
+        uint32_t *number = &samples->items[i].series;
+
+        if (*number != NAME_NONE) {
+            *number =
+                name_table_find(kept, name_table_at(&state->subjects, *number));
+        }
+    }
+}
+
+static void forget_entities(struct rule_state *state) {
+    name_table_free(&state->entity_ids);
+    ARRAY_FREE(&state->entities);
+    state->entity_count = 0;
+}
+
 /* Removes the series of one fingerprint or, with NULL, those without a rule. */
 static void remove_series(struct rule_state *state, const uint64_t *removed) {
     struct name_table kept = {0};
@@ -109,6 +128,9 @@ static void remove_series(struct rule_state *state, const uint64_t *removed) {
             rule_state_touch(state, &state->series.items[kept.count - 1]);
         }
     }
+    renumber_samples(state, &kept, &state->batch);
+    renumber_samples(state, &kept, &state->deferred);
+    forget_entities(state);
     name_table_free(&state->subjects);
     state->subjects = kept;
     state->series.count = kept.count;
@@ -254,6 +276,7 @@ static void parse_values(struct rule_series *series, char *text) {
         probe.is_jump = (flags & 4) != 0;
         series->probe = probe;
         series->ended_ms = ended_ms;
+        series->has_varied |= ended_ms != 0;
         series->worst = worst;
         series->is_worst_partial = (flags & 8) != 0;
     }
@@ -369,6 +392,12 @@ static void print_series(struct rule_state *state, struct rule_series *series,
     print_load(state, series->late);
     print_gap(state, series->gap_s);
     print_uploads(state, series);
+    if (series->phase == RULE_FIRING || !series->has_varied) {
+        state->needs_rewrite |=
+            state_file_print(&state->records, "alarm\t%d\t%" PRIu32 "\n",
+                             series->has_varied,
+                             series->alarm_pause_s) != QRES_OK;
+    }
     rule_gate_print(state, series, is_complete);
     if (series->node != alert_hash(0, subject.rule)) {
         state->needs_rewrite |=
@@ -404,6 +433,7 @@ static struct rule_series *parse_series(struct rule_state *state, char *text) {
     read.phase = (enum rule_phase)(flags / 4);
     read.is_reported = (flags & 2) != 0;
     read.is_withheld = read.is_backlog = read.is_late = (flags & 1) != 0;
+    read.has_varied = read.phase != RULE_FIRING; /* without an `alarm` record */
     read.newest_ms = read.last_ms;
     read.pace.mark_s = read.seen_s;
     read.pace.mark_delay_s = read.seen_s - read.last_ms / 1000;
@@ -461,6 +491,12 @@ void rule_state_parse(struct rule_state *state,
         } else if (strcmp(line, "gap") == 0 && series != NULL) {
             if (parse_numbers(fields[1], times_s, 2)) {
                 memcpy(series->gap_s, times_s, sizeof series->gap_s);
+            }
+            previous = series;
+        } else if (strcmp(line, "alarm") == 0 && series != NULL) {
+            if (parse_numbers(fields[1], times_s, 2)) {
+                series->has_varied = times_s[0] != 0;
+                series->alarm_pause_s = (uint32_t)times_s[1];
             }
             previous = series;
         } else if (strcmp(line, "uploads") == 0 && series != NULL) {
@@ -550,6 +586,9 @@ void rule_state_free(struct rule_state *state) {
     name_table_free(&state->subjects);
     ARRAY_FREE(&state->series);
     ARRAY_FREE(&state->changed);
+    ARRAY_FREE(&state->batch);
+    ARRAY_FREE(&state->deferred);
+    forget_entities(state);
     qres_buffer_free(&state->records);
     *state = (struct rule_state){0};
 }

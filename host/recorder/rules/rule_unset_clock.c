@@ -5,7 +5,6 @@
  * in 1970, so the first samples of a burst wait for what follows them.
  */
 #include "rule_private.h"
-#include "value_math.h"
 
 #define UNSET_WAIT_S      2
 #define UNSET_PAUSE_S     10 /* ends a burst */
@@ -19,8 +18,7 @@ struct unset_clock {
     int64_t seen_s;
     bool is_import;
     unsigned waiting_count;
-    struct rule_sample sample; /* the last that waits, without its pointers */
-    struct rule_value value;
+    struct kept_sample last; /* of those that wait */
 };
 
 static struct unset_clock *find_unset_clock(const struct rule_set *set,
@@ -54,15 +52,10 @@ void rule_unset_clock_tick(struct rule_set *set, struct rule_series *series,
 
     if (clock->waiting_count != 0 &&
         llabs(now_s - clock->first_s) >= UNSET_WAIT_S) {
-        const struct series_value value =
-            clock->value.is_number
-                ? clock->value.number
-                : value_of_text(qres_cell_of(clock->value.text));
-        struct rule_sample sample = clock->sample;
+        struct series_value value;
 
-        sample.value = &value;
         clock->waiting_count = 0;
-        put_at_arrival(set, series, sample,
+        put_at_arrival(set, series, *rule_kept_view(&clock->last, &value),
                        (struct rule_row){.now_s = clock->seen_s});
     }
 }
@@ -113,8 +106,7 @@ bool rule_unset_clock_put(struct rule_set *set, struct rule_series *series,
             return false;
         }
         if (clock->waiting_count != 0) {
-            clock->sample = *sample;
-            rule_value_keep(&clock->value, sample->value);
+            rule_kept_fill(&clock->last, sample);
             /* A new series is late meanwhile, which sends nothing. */
             return series->seen_s != 0;
         }

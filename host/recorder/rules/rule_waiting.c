@@ -6,7 +6,6 @@
  */
 #include "rule_gate_private.h"
 #include "settings.h"
-#include "value_math.h"
 
 #define WAITING_TOTAL_MAX 65536 /* samples of all series */
 #define BACKLOG_WAIT_S    60    /* for the partner's part of a backlog */
@@ -30,9 +29,8 @@ static bool must_wait(struct rule_set *set, struct rule_series *series,
                 rule_min(row->now_s - time_s, BACKLOG_WAIT_S));
 }
 
-/* Whether the result of the sample can depend on the second condition. */
-static bool depends_on_partner(const struct rule_series *series,
-                               const struct rule_sample *sample) {
+bool rule_sample_matters(const struct rule_series *series,
+                         const struct rule_sample *sample) {
     const struct rule_setting *setting = series->rule->setting;
 
     if (setting->is_no_data) {
@@ -40,20 +38,8 @@ static bool depends_on_partner(const struct rule_series *series,
                sample->row->time_ms - series->last_ms > setting->duration_ms;
     }
     return !sample->is_unknown &&
-           (sample->meets_limit || series->gate->meets_limit ||
-            series->phase != RULE_OK);
-}
-
-static struct rule_sample view_sample(const struct waiting_sample *waiting,
-                                      struct series_value *value) {
-    struct rule_sample sample = waiting->sample;
-
-    *value = waiting->value.is_number
-                 ? waiting->value.number
-                 : value_of_text(qres_cell_of(waiting->value.text));
-    sample.row = &waiting->row;
-    sample.value = value;
-    return sample;
+           (sample->meets_limit || series->phase != RULE_OK ||
+            (series->gate != NULL && series->gate->meets_limit));
 }
 
 static void remove_sample(struct rule_set *set, struct rule_gate *gate,
@@ -66,24 +52,23 @@ static void remove_sample(struct rule_set *set, struct rule_gate *gate,
 }
 
 static void apply_oldest(struct rule_set *set, struct rule_series *series) {
-    struct waiting_sample oldest = series->gate->waiting.items[0];
+    struct kept_sample oldest = series->gate->waiting.items[0];
     struct series_value value;
-    const struct rule_sample sample = view_sample(&oldest, &value);
 
     oldest.row.stream = rule_state_subject(&set->state, series).stream;
     remove_sample(set, series->gate, 0);
-    rule_series_put_paired(set, series, &sample);
+    rule_series_put_paired(set, series, rule_kept_view(&oldest, &value));
 }
 
 void rule_waiting_release(struct rule_set *set, struct rule_series *series,
                           int64_t now_s) {
     while (series->gate->waiting.count != 0) {
         struct series_value value;
-        const struct rule_sample sample =
-            view_sample(&series->gate->waiting.items[0], &value);
+        const struct rule_sample *sample =
+            rule_kept_view(series->gate->waiting.items, &value);
 
-        if (depends_on_partner(series, &sample) &&
-            must_wait(set, series, sample.row, now_s)) {
+        if (rule_sample_matters(series, sample) &&
+            must_wait(set, series, sample->row, now_s)) {
             return;
         }
         apply_oldest(set, series);
@@ -98,7 +83,7 @@ static bool compare_alike(const struct rule_sample *a,
 
 /* Whether neither an alert nor its worst value depends on `at[0]`. */
 static bool is_redundant(const struct rule_setting *setting,
-                         const struct waiting_sample *at) {
+                         const struct kept_sample *at) {
     const struct rule_sample *sample = &at->sample;
 
     if (setting->is_no_data) {
@@ -124,7 +109,7 @@ static void make_room(struct rule_set *set, struct rule_series *series) {
 
 bool rule_waiting_put(struct rule_set *set, struct rule_series *series,
                       const struct rule_sample *sample) {
-    struct waiting_sample added = {.sample = *sample, .row = *sample->row};
+    struct kept_sample added = {.sample = *sample, .row = *sample->row};
     struct rule_gate *gate = series->gate;
     size_t count;
 
@@ -133,7 +118,7 @@ bool rule_waiting_put(struct rule_set *set, struct rule_series *series,
     }
     rule_waiting_release(set, series, added.row.now_s);
     if (gate->waiting.count == 0 &&
-        (!depends_on_partner(series, sample) ||
+        (!rule_sample_matters(series, sample) ||
          !must_wait(set, series, &added.row, added.row.now_s))) {
         return false;
     }

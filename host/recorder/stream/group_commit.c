@@ -449,7 +449,7 @@ static void start_commit(struct group_commit *group) {
         struct rule_state *rules = &group->hook->rules->state;
         const char *path;
 
-        rule_state_flush(rules);
+        rule_set_flush(group->hook->rules);
         path = group->hook->queue_path;
         group->syncs_rules = rules->needs_sync;
         (void)state_path(group->queue_path, "%s", path != NULL ? path : "");

@@ -1,0 +1,324 @@
+#!/usr/bin/env python3
+"""test_rule_evaluator.py: live rows, late rows, the start and the preview agree.
+
+Usage: test_rule_evaluator.py BUILD [CASE...]. Prints TAP.
+QRES_SEEDS=FIRST-LAST selects other seeds for the property test.
+"""
+
+import os
+import random
+import re
+import sys
+from functools import partial
+
+from harness import NOON, stamp
+from tap import run
+from test_dashboard_settings import ask, preview
+from test_rule_timing import make_site
+
+DAY = 1440  # minutes
+LAST = 150  # the minute of the last sample
+QUIET = "--series=* hold=forever", "--late-after=off"  # all reach the program
+
+
+def list_alerts(site, rule=None):
+    return [each for each in site.request("GET", "/api/v1/alerts").json()["alerts"]
+            if each["kind"] == "rule" and rule in (None, each["rule"])]
+
+
+def to_minutes(time_ms):
+    return time_ms and round((time_ms / 1000 - NOON) / 60, 1)
+
+
+def describe(excursions, key):
+    return sorted((to_minutes(each["start_ms"]), to_minutes(each["end_ms"]),
+                   each[key] and float(each[key])) for each in excursions)
+
+
+def wait(site, seconds, step=1):
+    for _ in range(seconds // step):
+        site.advance(site.now_s + step)
+
+
+def save(site, name, expression, **more):
+    response = ask(site, "rules", name=name, expression=expression, **more)
+    assert response.status == 204, response.text
+
+
+# ---- the same samples, delivered in different ways --------------------------
+
+
+class Trial:
+    """A random rule, with samples of its own field and of its second condition."""
+
+    def __init__(self, name, chance):
+        self.name = name
+        self.limit = chance.randint(4, 7)
+        self.clear = self.limit - chance.choice((0, 0, 2))
+        self.is_always = self.clear != self.limit and chance.random() < 0.3
+        self.duration = chance.choice((0, 0, 1, 3, 8))
+        opens = chance.randrange(60)
+        self.window = chance.choice((None, (opens, opens + chance.randint(20, 80))))
+        self.partner = chance.choice((None, None, "k", "s"))  # its stream
+        self.values = self.draw(chance, lambda: chance.randint(1, 9))
+        self.values[0] = self.values[LAST] = 1
+        self.flags = self.draw(chance, lambda: int(chance.random() < 0.7))
+
+    @staticmethod
+    def draw(chance, choose):
+        samples, value = {}, choose()
+        for minute in range(LAST + 1):
+            value = choose() if chance.random() < 0.15 else value
+            if minute in (0, LAST) or chance.random() < 0.6:
+                samples[minute] = value
+        return samples
+
+    @property
+    def expression(self):
+        hours = [f"{12 + at // 60}:{at % 60:02}" for at in self.window or ()]
+        return (f"k:{self.name} > {self.limit}"
+                + f" and {self.partner}:{self.name}_on = 1" * bool(self.partner)
+                + f" for {self.duration}m" * bool(self.duration)
+                + f" clear {self.clear}" * (self.clear != self.limit)
+                + " always" * self.is_always
+                + f" during {'-'.join(hours)}" * bool(hours))
+
+    def rows(self):
+        yield from ((f"k {self.name}={value}", at) for at, value in self.values.items())
+        if self.partner:
+            yield from ((f"{self.partner} {self.name}_on={flag}", at)
+                        for at, flag in self.flags.items())
+
+    def excursions(self):
+        """The specification, minute by minute."""
+        found, since, worst, is_firing, value, flag = [], None, 0, False, 0, 0
+        for minute in range(LAST + 1):
+            value, flag = self.values.get(minute, value), self.flags.get(minute, flag)
+            is_open = ((not self.window or minute in range(*self.window))
+                       and (not self.partner or flag))
+            is_lenient = is_firing or (since is not None and self.is_always)
+            if is_open and value > (self.clear if is_lenient else self.limit):
+                since, worst = (minute, value) if since is None else (since, worst)
+                worst = max(worst, value)
+                is_firing = minute - since >= self.duration
+            else:
+                found += [(since, minute, worst)] * is_firing
+                since, is_firing = None, False
+        return found
+
+
+def between(rows, first, last):
+    return [row for row in rows if first <= row[1] <= last]
+
+
+def deliver_live(site, rows, chance, restart=None):
+    crashes = chance.sample(range(1, LAST), 6) if restart else ()
+    for minute in range(LAST + 1):
+        if current := between(rows, minute, minute):
+            site.send(minute, *chance.sample(current, len(current)))
+        if chance.random() < 0.5:
+            wait(site, 4, 2)
+        if minute in crashes:
+            restart()
+
+
+def deliver_in_batches(site, rows, chance, restart=None):
+    """Each is in random order. Two earlier ones show how long the rows take."""
+    rows = rows + [(line, at) for line, _ in between(rows, 0, 0) for at in (-60, -30)]
+    for end in range(-30, LAST + 31, 30):
+        batch = between(rows, end - 30, end - 1)
+        site.send(end, *chance.sample(batch, len(batch)))
+        wait(site, 30, 15)
+        if restart and chance.random() < 0.5:
+            restart()
+
+
+def deliver_late(site, rows, chance, restart=None):
+    """All but the first and the last rows arrive afterwards, in random order."""
+    site.send(0, *between(rows, 0, 0))
+    site.send(LAST, *between(rows, LAST, LAST))
+    late = between(rows, 1, LAST - 1)
+    chance.shuffle(late)
+    for part in range(3):
+        site.send(LAST + 1, *late[part::3])
+        if restart and part == 1:
+            restart()
+
+
+def list_firings(events):
+    """Omits the repetition of an active alert, which follows any late ones."""
+    starts, follows_late = [], False
+    for line in events:
+        is_late = "from late rows" in line
+        found = re.search(r"is firing: .* since (\S+Z)", line)
+        if found and (is_late or not follows_late or found[1] not in starts):
+            starts.append(found[1])
+        follows_late = is_late
+    return sorted(starts)
+
+
+def check_delivery(site, deliver, crashes, seed):
+    print(f"# seed {seed}")
+    chance = random.Random(seed)
+    trials = [Trial(f"r{number}", chance) for number in range(12)]
+    rules = [f"{trial.name}: {trial.expression}" for trial in trials]
+
+    def restart():
+        site.kill()
+        site.begin(*rules, options=QUIET)
+
+    site.clock_us[0] -= 3600 * 10**6
+    site.begin(*rules, options=QUIET)
+    deliver(site, [row for trial in trials for row in trial.rows()], chance,
+            restart if crashes else None)
+    wait(site, 720, 15)
+    events = (site.folder / "events").read_text().splitlines()
+    for trial in trials:
+        wanted = trial.excursions()
+        context = seed, trial.name, trial.expression, wanted
+        shown = preview(site, trial.expression)
+        assert shown["fired"] == len(wanted), (context, shown)
+        assert describe(shown["latest"], "worst") == wanted[-10:], (context, shown)
+        found = describe(list_alerts(site, trial.name), "worst_value")
+        assert found == wanted, (context[:3], set(found) - set(wanted), set(wanted) - set(found), found)
+        sent = list_firings(line for line in events if f"rule {trial.name} " in line)
+        assert sent == [stamp(NOON + 60 * each[0]) for each in wanted], (context, sent)
+    assert len(events) > len(trials)
+
+
+def list_trials():
+    first, last = map(int, os.environ.get("QRES_SEEDS", "1-1").split("-"))
+    for seed in range(first, last + 1):
+        for deliver in deliver_live, deliver_in_batches, deliver_late:
+            for crashes in False, True:
+                yield (f"{deliver.__name__}{'_with_crashes' * crashes}_{seed}",
+                       partial(check_delivery, deliver=deliver, crashes=crashes,
+                               seed=seed))
+
+
+# ---- stored rows ------------------------------------------------------------
+
+
+def a_table_and_a_series_are_merged(site):
+    def post(text, kind):
+        answer = site.request("POST", "/api/v1/streams/k/samples", text.encode(),
+                              {"Content-Type": kind})
+        assert answer.status < 300, answer.text
+
+    site.begin(options=("--post", "k"))
+    post("time,v\n" + "".join(f"{stamp(NOON + 60 * at)},{9 if at % DAY < 120 else 1}\n"
+                              for at in range(-3 * DAY, 0, 60)), "text/csv")
+    for at, value in (-DAY + 30, 1), (0, 2):
+        post(f'{{"time": "{stamp(NOON + 60 * at)}", "v": {value}}}', "application/json")
+    wait(site, 3)
+    assert describe(preview(site, "k:v > 5")["latest"], "worst") == [
+        (-3 * DAY, -3 * DAY + 120, 9), (-2 * DAY, -2 * DAY + 120, 9),
+        (-DAY, -DAY + 30, 9), (-DAY + 60, -DAY + 120, 9)]
+
+
+def a_new_rule_has_the_true_start_whatever_arrives_first(site):
+    rules = {"now": "k:t > 5", "long": "k:t > 5 for 10m", "band": "k:t > 8 clear 5",
+             "both": "k:t > 5 and k:on = 1 for 10m",
+             "hours": "k:t > 5 for 5m during 12:20-18:00"}
+    site.begin(options=QUIET)
+    site.send(40, *((f"k t={1 if at < 5 else 9 if at < 30 else 7},on={int(at >= 12)}", at)
+                    for at in range(40)))
+    for name, expression in rules.items():
+        save(site, name, expression)
+        for _ in range(5):
+            site.write("k t=7,on=1")
+            wait(site, 1)
+        (shown,) = preview(site, expression)["latest"]
+        (alert,) = list_alerts(site, name)
+        assert (alert["start_ms"], alert["end_ms"]) == (shown["start_ms"], None), alert
+    assert re.findall(r"is firing: .* since \S+T(.{5})", site.log) == [
+        "12:05", "12:05", "12:05", "12:12", "12:20"], site.log
+
+
+def a_new_rule_misses_nothing_while_it_reads_the_store(site):
+    site.begin(options=QUIET)
+    site.send(1, "k wet=0")
+    save(site, "leak", "k:wet = 1")
+    site.write("k wet=1")
+    site.write("k wet=0")
+    wait(site, 4)
+    assert re.findall("is firing|has recovered", site.log) == [
+        "is firing", "has recovered"], site.log
+
+
+# ---- steps of the clock -----------------------------------------------------
+
+
+def a_step_of_the_clock_is_no_elapsed_time(site):
+    site.dilation = 1
+    site.begin("gone: k:u no data for 20s", "high: k:u > 0 for 20s",
+               "both: k:u > 0 and k:on = 1 for 20s", "idle: h:u > 0 for 20s")
+    site.write("h u=1")
+    for second in range(15):
+        site.clock_us[1] += 600 * 10**6 * (second == 5)  # before a row
+        site.write("k u=1,on=1")
+        site.clock_us[1] += 86400 * 10**6 * (second == 10)  # before a tick
+        wait(site, 1)
+    site.expect(0)
+    wait(site, 8)
+    site.expect(0, "high is firing", "both is firing", "idle is firing")
+    wait(site, 13)
+    site.expect(0, "gone is firing")
+
+
+def a_step_to_the_time_of_a_sender_is_no_silence(site):
+    site.dilation = 1
+    site.begin("gone: k:u no data for 20s")
+    site.send(0, ("k u=1", 10))
+    site.clock_us[1] += 600 * 10**6
+    wait(site, 15)
+    site.expect(0)
+    wait(site, 7)
+    site.expect(0, "gone is firing")
+
+
+# ---- sensors that send only their alarm -------------------------------------
+
+
+def each_alarm_is_a_new_alert(site):
+    rules = "leak: rf:alarm = 1", "smoke: rf:alarm > 0"
+    site.begin(*rules)
+    for count, minute in enumerate((1, 2 * DAY + 1, 6 * DAY + 1, 6 * DAY + 200), 1):
+        site.set_clock(NOON + 60 * minute)
+        for repeat in range(3):
+            site.send(minute + repeat / 60, "rf alarm=1")
+        site.expect(minute + 1, "leak is firing", "smoke is firing")
+        (alert,) = (each for each in list_alerts(site, "leak") if not each["end_ms"])
+        assert not alert["acknowledged_ms"] and to_minutes(alert["start_ms"]) == minute
+        site.request("POST", f"/api/v1/alerts/{alert['id']}/acknowledge")
+        assert preview(site, "rf:alarm = 1")["fired"] == count
+        if count == 2:
+            site.kill()
+            site.begin(*rules)
+
+
+def a_sampled_value_fires_once(site):
+    minutes = {"hourly": [*range(0, 600, 60), *range(1000, 3000, 60)],
+               "quarterly": (0, 362, 719, 1440, 1801), "daily": (0, DAY, 2 * DAY),
+               "door": (0, 200, 2000)}
+    site.begin("low: k:low = 1", options=QUIET)
+    site.send(0.5, "k,d=door low=0")
+    for minute, name in sorted((at, name) for name in minutes for at in minutes[name]):
+        site.set_clock(NOON + 60 * (minute + 1))
+        site.send(minute + 1, f"k,d={name} low=1")
+    site.expect(3000, *(f"{{d={name}}}" for name in minutes))
+
+
+CASES = (
+    *list_trials(),
+    a_table_and_a_series_are_merged,
+    a_new_rule_has_the_true_start_whatever_arrives_first,
+    a_new_rule_misses_nothing_while_it_reads_the_store,
+    a_step_of_the_clock_is_no_elapsed_time,
+    a_step_to_the_time_of_a_sender_is_no_silence,
+    each_alarm_is_a_new_alert,
+    a_sampled_value_fires_once,
+)
+
+if __name__ == "__main__":
+    sys.exit(run(CASES, sys.argv[2:], fixture=make_site))
