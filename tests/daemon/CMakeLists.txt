@@ -254,6 +254,7 @@ recorder_tests(peers https)
 recorder_test(alert_model GROUP extended)
 recorder_test(failing_targets GROUP extended)
 recorder_tests(extended dashboard_settings heartbeat routing rule_selection)
+recorder_tests(extended silence_targets)
 sized_recorder_test(alert_model recorder test_alert_model.py 200 2000)
 
 recorder_test(forward GROUP extended)

@@ -198,8 +198,8 @@ def a_restored_fault_gets_an_incident(node):
         assert [each["kinds"] for each in incidents(server)] == [["silent"]]
         assert server.metric("qres_incidents_active") == 1
         server.stop()
-    assert not run(node, NOW, lines([NOW]), *GROUPED)
-    assert kinds(run(node, NOW + 2, "", *GROUPED)) == ["resolved"]
+    assert kinds(run(node, NOW, lines([NOW]), *GROUPED)) == ["resolved"]
+    assert not run(node, NOW + 2, "", *GROUPED)
 
 
 def zero_is_no_incident_without_anomaly_detection(node):

@@ -146,7 +146,7 @@ def a_no_data_rule_speaks_only_to_its_targets(site):
     owner, service = Web(), Web()
     for device, to, expected in ("a", "service", ["missing"]), ("b", "all", ["firing"]):
         restart(site, [f"warm: m:v{{d={device}}} > 5",
-                       f"gone: m:v{{d={device}}} no data for 20m to {to}"],
+                       f"gone: m:v{{d={device}}} no data for 5m to {to}"],
                 *named(owner=owner, service=service), "--notify-to", "owner",
                 "--series", "m:v hold=10m")
         owner.accepted.clear()

@@ -93,7 +93,7 @@ def batches_get_their_usual_delay(site):
     upload(121, range(58, 64))
     upload(181, range(180, 182))
     site.expect(255)
-    site.expect(263)  # the next batch is overdue, but `gone` governs that
+    site.expect(263, "rule f has no readings")  # the next batch is overdue
     assert site.rules()[0]["checks"][0]["state"] == "no_readings"
     site.expect(266, "rule f is firing")
 
@@ -361,20 +361,17 @@ def no_data_watches_a_field_a_device_or_a_stream(site):
         site.expect(start + 40.1, "device is firing: {d=b}", "stream is firing")
 
 
-def lose_a_governed_device(site, selector):
-    """Ends between its offline alert and the firing of `gone`."""
-    rules = FREEZER, "low: k:battery < 20", f"gone: {selector} no data for 3h"
-    site.begin(*rules, notify="alerts")
+def lose_a_device(site, rule):
+    """Ends after its offline alert, which the message of a rule has replaced."""
+    site.begin(rule, FREEZER, "low: k:battery < 20", notify="alerts")
     for minute in range(10, 210, 10):
         site.send(minute, f"k,d=a temp={-19 - minute % 7},battery=90")
-    site.expect(340)
+    site.until(340)
     assert "incident" in site.log, site.log
-    site.stop()
-    return rules
 
 
-def no_data_is_the_only_notification_about_its_device(site):
-    site.begin(*lose_a_governed_device(site, "k:temp"), notify="alerts")
+def no_data_that_fires_first_is_the_only_notification_about_its_device(site):
+    lose_a_device(site, "gone: k:temp no data for 30m")
     site.expect(400, "gone is firing")
     for minute in range(410, 460, 10):
         site.send(minute, f"k,d=a temp={-19 - minute % 7},battery=90")
@@ -382,10 +379,18 @@ def no_data_is_the_only_notification_about_its_device(site):
     assert "resolved" in site.log, site.log
 
 
+def no_data_that_fires_later_postpones_nothing(site):
+    lose_a_device(site, "gone: k:temp no data for 3h")
+    site.expect(340, "has no readings")
+    site.expect(400, "gone is firing")
+
+
 def a_withheld_incident_is_sent_when_its_rule_is_removed(site):
-    lose_a_governed_device(site, "k{d=*}")
+    lose_a_device(site, "gone: k{d=*} no data for 30m")
+    site.expect(340, "gone is firing")
+    site.stop()
     site.begin(notify="alerts")
-    site.expect(350, "incident")
+    site.expect(350, "incident", "removed")
     site.send(360, "k,d=a temp=-19,battery=90")
     site.expect(375, "resolved")
 
@@ -456,7 +461,8 @@ CASES = (
     entities_of_one_device_send_one_notification,
     an_outage_of_all_devices_sends_few_notifications,
     no_data_watches_a_field_a_device_or_a_stream,
-    no_data_is_the_only_notification_about_its_device,
+    no_data_that_fires_first_is_the_only_notification_about_its_device,
+    no_data_that_fires_later_postpones_nothing,
     a_withheld_incident_is_sent_when_its_rule_is_removed,
     no_data_that_fires_late_or_never_hides_no_failed_probe,
     regular_restarts_do_not_disable_a_longer_limit,

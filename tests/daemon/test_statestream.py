@@ -11,6 +11,7 @@ import time
 
 from harness import NOON
 from mqtt_recorder import expect, rows, run_cases
+from notification_peers import Webhook
 from statestream_home import PROMISE_MIN, open_home
 
 FREEZER = {"unit_of_measurement": "°C", "friendly_name": "Kühltruhe",
@@ -240,22 +241,38 @@ def those_that_stay_dead_are_reported_again(node):
         home.expect(6)
 
 
-def a_flapping_entity_is_reported_once(node):
+def a_flapping_entity_is_reported_again_after_each_end(node):
+    """No failure lasts long enough by itself, but the returns between are brief."""
+    starts = "No data from Kühltruhe", "No readings from DOOR"
+    ends = "Reporting again: DOOR is locked", "Resolved: Kühltruhe"
     with open_home(node.folder, NOON) as home:
         home.start("rule = jam: *:state{domain=lock} = jammed")
-        for titles in [], ["No data from Kühltruhe", "No readings from DOOR"], []:
+        for titles in (), starts, ends, starts:
             freezer(home, "-19.0", with_influxdb=True)
             lock(home, "locked")
             home.recorder.advance(home.recorder.now_s + 13)
             freezer(home, "unavailable")
             lock(home, "unavailable")
             home.expect(6, *titles)
-        freezer(home, "-4.0")
         freezer(home, "-5.0")
         lock(home, "locked")
-        posts = home.expect(6, "Reporting again: DOOR is locked", "Resolved: Kühltruhe")
+        posts = home.expect(1, *ends)
         assert posts[-1]["message"].startswith(
             "Kühltruhe is available again: -5.0 °C (lasted "), posts
+
+
+def a_lost_broker_covers_only_the_targets_that_are_told_of_it(node):
+    service = Webhook()
+    with open_home(node.folder, NOON) as home:
+        home.start("webhook-name = owner", f"webhook = {service.url}",
+                   "webhook-name = service", "notify-to = owner",
+                   "rule = warm: statestream:state{entity_id=freezer} > -15 to all",
+                   "series = statestream:state hold=10m")
+        freezer(home, "-19.0")
+        home.broker.stop()
+        home.expect(15, "No connection to the MQTT broker")
+        expect([each["title"] for each in service.posts],
+               ["No readings from Kühltruhe"])
 
 
 def only_a_thermometer_that_had_a_value_must_not_be_unknown(node):
@@ -326,7 +343,8 @@ if __name__ == "__main__":
         any_state_or_attribute_is_stored,
         a_row_of_the_influxdb_integration_ends_the_alert,
         those_that_stay_dead_are_reported_again,
-        a_flapping_entity_is_reported_once,
+        a_flapping_entity_is_reported_again_after_each_end,
+        a_lost_broker_covers_only_the_targets_that_are_told_of_it,
         only_a_thermometer_that_had_a_value_must_not_be_unknown,
         a_thermometer_needs_no_class_and_may_alternate,
         each_rule_reports_its_entity_once,

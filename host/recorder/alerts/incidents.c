@@ -402,6 +402,9 @@ void incident_release(struct alert_store *store, const struct alert *fault) {
         }
         /* Recovery causes a jump. */
         incident_prolong(&alert, fault->end_s + HOLD_MIN_S, 0);
+        if ((alert.incident.kinds & OUTAGE_KINDS) != 0) {
+            alert.incident.hold_s = 0; /* its next stop is a new incident */
+        }
         alert_store_put(store, &alert);
     }
 }
@@ -901,15 +904,11 @@ void incident_set_withheld(struct alert_store *store, const struct alert *alert,
     }
 }
 
-void incident_escalate(struct alert_store *store, const struct alert *alert,
-                       incident_reporter *report, void *context) {
-    const struct incident_tick tick = {store, report, context, wall_clock_s()};
+bool incident_is_held_back(const struct alert *alert, int64_t now_s) {
+    const struct incident *incident = &alert->incident;
 
-    if (alert->incident.state == INCIDENT_REPORTED &&
-        (alert->incident.kinds & GROUPED) == 0 &&
-        (incident_is_offline(alert) ||
-         has_outlasted_outage(&alert->incident, tick.now_s)) &&
-        report_incident(&tick, alert, false)) {
-        incident_set_withheld(store, alert, false);
-    }
+    return (incident->kinds & (WITHHELD | GROUPED)) == WITHHELD &&
+           (incident->kinds & OUTAGE_KINDS) != 0 &&
+           incident->state == INCIDENT_REPORTED &&
+           (has_silence(incident) || has_outlasted_outage(incident, now_s));
 }

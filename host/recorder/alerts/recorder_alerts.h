@@ -470,14 +470,13 @@ void incidents_tick(struct alert_store *store, incident_reporter *report,
 
 /* Whether it is an incident whose device is still silent. */
 bool incident_is_offline(const struct alert *alert);
-/* Its events are redundant, because another alert covers it. */
+/* Some targets do not get its events, because another alert covers it. */
 bool incident_is_withheld(const struct alert *alert);
-/* These two invalidate `alert`. */
+/* Invalidates `alert`. */
 void incident_set_withheld(struct alert_store *store, const struct alert *alert,
                            bool is_withheld);
-/* Reports a withheld incident after all, unless its device has recovered. */
-void incident_escalate(struct alert_store *store, const struct alert *alert,
-                       incident_reporter *report, void *context);
+/* Whether it is withheld, and its device has not recovered. */
+bool incident_is_held_back(const struct alert *alert, int64_t now_s);
 
 /* Moves the first entry of a list to `entry`. False if there is none. */
 bool incident_next_entry(const char **list, struct qres_cell *entry);

@@ -44,6 +44,7 @@ struct hook_event {
     const char *target;        /* the only one to receive it; or NULL */
     bool is_repeat;            /* of the alert's last event, in other words */
     enum event_reach reach;
+    unsigned withheld; /* a bit for each target that knows of its device */
     const struct rule_report *report; /* the parts of `text`; or NULL */
     const char *title; /* in place of that of its kind; or NULL */
 };
@@ -57,10 +58,8 @@ enum entity_state {
 
 struct entity_status {
     enum entity_state state;
-    int64_t since_s;    /* unless it is available */
-    const char *series; /* likewise: that of its state in statestream */
-    const char *text;   /* likewise: one of the next two */
-    bool is_flapping;   /* any return has yet to last */
+    int64_t since_s;  /* unless it is available */
+    const char *text; /* likewise: one of the next two */
 };
 
 #define UNAVAILABLE_TEXT "unavailable in Home Assistant"
@@ -108,11 +107,7 @@ struct hook {
     struct alert_store alerts;
     struct behaviour_set *behaviours; /* or NULL */
     struct rule_set *rules;           /* NULL without rules */
-    struct hook_quota cover_reviews;  /* of withheld incidents */
-    struct mqtt_link *broker;         /* or NULL */
-    /* Whether `broker-lost` explains a lack of data; set with `broker`. */
-    bool (*is_cut_off)(const struct mqtt_link *broker, struct alert_key key);
-    const struct availability *entities; /* NULL without MQTT */
+    struct availability *entities;    /* NULL without MQTT */
     /* Set with `entities`; see availability.h. */
     struct entity_status (*find_entity)(const struct availability *entities,
                                         struct alert_key key);
@@ -125,9 +120,6 @@ struct hook {
     /* Whether a stored row's device has never been live; set with `sources`. */
     bool (*is_imported)(const struct source_set *sources, const char *stream,
                         const char *label, int64_t time_s);
-    /* Whether a rule reports the same outage; set with `rules`. */
-    bool (*is_redundant)(const struct rule_set *rules,
-                         const struct alert *incident);
     /* The present state of a rule's alert, unless false; set with `rules`. */
     bool (*report_rule)(struct rule_set *rules, const struct alert_key *key,
                         struct rule_report *report);
@@ -163,15 +155,11 @@ void hook_pass(struct hook *hook, const char *kind, const char *stream,
                const char *text);
 void hook_pass_event(struct hook *hook, struct hook_event event);
 
-static inline bool hook_is_cut_off(const struct hook *hook,
-                                   struct alert_key key) {
-    return hook->broker != NULL && hook->is_cut_off(hook->broker, key);
-}
-
-static inline enum entity_state hook_find_entity(const struct hook *hook,
-                                                 struct alert_key key) {
-    return hook->entities != NULL ? hook->find_entity(hook->entities, key).state
-                                  : ENTITY_AVAILABLE;
+static inline struct entity_status hook_find_entity(const struct hook *hook,
+                                                    struct alert_key key) {
+    return hook->entities != NULL
+               ? hook->find_entity(hook->entities, key)
+               : (struct entity_status){.state = ENTITY_AVAILABLE};
 }
 
 static inline enum event_reach hook_reach_of(const struct alert *alert) {

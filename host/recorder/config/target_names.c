@@ -52,25 +52,6 @@ bool target_names_select(const char *list, const char *usual, const char *kind,
            (usual == NULL || lists_target(usual, kind, name));
 }
 
-bool target_names_cover(const char *list, const char *usual,
-                        const char *other) {
-    const char *word;
-    size_t size;
-
-    if (other == NULL) {
-        other = usual != NULL ? usual : "all";
-    }
-    while ((word = take_name(&other, &size)) != NULL) {
-        char name[EMAIL_ADDRESS_MAX + 1];
-
-        (void)snprintf(name, sizeof name, "%.*s", (int)size, word);
-        if (!target_names_select(list, usual, name, name)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 void target_names_join(char *out, size_t out_size, const char *list) {
     const char *word;
     size_t size;

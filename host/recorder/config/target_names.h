@@ -23,8 +23,6 @@ struct rule_setting;
  */
 bool target_names_select(const char *list, const char *usual, const char *kind,
                          const char *name);
-/* Whether the names alone show that `list` selects all that `other` does. */
-bool target_names_cover(const char *list, const char *usual, const char *other);
 
 /* Adds the names of a rule's list, or of NULL, to `out`, or else `all`. */
 void target_names_join(char *out, size_t out_size, const char *list);

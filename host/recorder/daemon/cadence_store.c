@@ -102,8 +102,8 @@ static void restore_record(struct cadence_store *store, const char *stream,
         cadence.oldest_s = cadence.newest_s;
     }
     if (is_stream) {
-        outage_watch_restore(&store->set->outages, cadence.last_s,
-                             store->start_s, saved_s != 0);
+        outage_watch_restore(&store->outages, cadence.last_s, store->start_s,
+                             saved_s != 0);
         stream_restore_cadence(&source->stream, &cadence, saved_s,
                                store->start_s);
     }

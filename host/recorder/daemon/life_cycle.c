@@ -327,6 +327,9 @@ static void tick_alerting(struct recorder *recorder, bool is_over,
         rule_scan_start(&recorder->rules, &streams);
         string_array_free(&streams);
     }
+    outage_watch_tick(&recorder->cadences.outages,
+                      (struct silence_site){&recorder->set, recorder->mqtt,
+                                            &recorder->notifier.queue});
     notifier_tick(&recorder->notifier);
     heartbeat_tick(recorder, is_over);
 }
@@ -380,7 +383,6 @@ static void is_second(uv_timer_t *timer) {
         is_failing |= recorder->set.sources[i].stream.is_failing;
         is_behind |= source_is_behind(&recorder->set.sources[i]);
     }
-    outage_watch_tick(&recorder->set.outages, &recorder->set, wall_clock_s());
     if (!is_over && has_input_ended(recorder)) {
         source_set_close(&recorder->set);
         continuous_timer_stop(&recorder->continuous);

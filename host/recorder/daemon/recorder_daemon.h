@@ -17,6 +17,7 @@
 #include "mqtt_target.h"
 #include "notifier.h"
 #include "query_influxql.h"
+#include "recorder_silence.h"
 #include "recorder_source.h"
 #include "recorder_stream.h"
 #include "rule_set.h"
@@ -195,6 +196,7 @@ struct cadence_file {
 /* Zeroed, it is closed and does nothing. */
 struct cadence_store {
     struct source_set *set;
+    struct outage_watch outages;
     int64_t start_s;
     size_t device_count; /* that were restored */
     uint32_t ticks;

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "input.h"
-#include "outage_watch.h"
 #include "protocol_http.h"
 #include "recorder_daemon_private.h"
 #include "unprotected.h"

@@ -106,50 +106,9 @@ static bool on_incident(void *context, const char *kind,
     return true;
 }
 
-static bool on_escalation(void *context, const char *kind,
-                          const struct alert *alert, const char *text) {
-    struct hook *hook = context;
-
-    if (alert_marks_cover(&hook->alerts.marks, alert) != NULL ||
-        !event_limit_take(&hook->incidents[0].events, RECORDER_EVENTS_MAX,
-                          wall_clock_s())) {
-        return false;
-    }
-    hook_send(hook, &(struct hook_event){kind, text, alert->key, .alert = alert,
-                                         .reach = EVENT_ESCALATION});
-    return true;
-}
-
-static bool has_cover(const struct hook *hook, const struct alert *alert) {
-    return incident_is_offline(alert) &&
-           (hook_is_cut_off(hook, alert->key) ||
-            (hook->rules != NULL && hook->is_redundant(hook->rules, alert)));
-}
-
-static void withhold_if_covered(void *context, struct alert *alert) {
-    struct hook *hook = context;
-
-    if (alert->incident.state == INCIDENT_PENDING) {
-        incident_set_withheld(&hook->alerts, alert, has_cover(hook, alert));
-    }
-}
-
-static void escalate_if_uncovered(void *context, struct alert *alert) {
-    struct hook *hook = context;
-
-    if (incident_is_withheld(alert) && !has_cover(hook, alert)) {
-        incident_escalate(&hook->alerts, alert, on_escalation, hook);
-    }
-}
-
 void event_limit_report_incidents(struct hook *hook, bool is_last) {
     int64_t now_s = wall_clock_s();
 
-    if (!is_last && event_limit_take(&hook->cover_reviews, 1, now_s)) {
-        alert_list_visit_active(&hook->alerts.list, escalate_if_uncovered,
-                                hook);
-    }
-    alert_list_visit_active(&hook->alerts.list, withhold_if_covered, hook);
     incidents_tick(&hook->alerts, on_incident, hook);
     for (unsigned i = 0; i < 2; i++) {
         struct incident_quota *quota = &hook->incidents[i];

@@ -182,6 +182,30 @@ void event_limit_summarise(struct event_limit *limit, struct hook *hook,
 /* Once a second: reports incidents. `is_last` leaves none for later. */
 void event_limit_report_incidents(struct hook *hook, bool is_last);
 
+/* ==== Device identity (device_identity.c) ================================= */
+
+/* Hashes of the names of a device; 0: none. */
+struct device_identity {
+    uint32_t stream;
+    uint32_t tags;   /* without any, the stream */
+    uint32_t entity; /* its domain and its name */
+    uint32_t stem;   /* that name, up to a quantity */
+    uint32_t
+        family; /* the same, or a guess: a sensor's without its last word */
+    uint32_t quantity;
+    uint32_t number; /* after the quantity */
+    bool is_diagnostic;
+    /* The caller may add these two. */
+    bool is_counter;
+    uint32_t host; /* if the whole host has stopped */
+};
+
+/* `label` is that of a series or a device, or is empty. */
+struct device_identity device_identify(const char *stream, const char *label);
+/* If so, they share `tags`, `host` or `stem`. */
+bool device_is_same(const struct device_identity *a,
+                    const struct device_identity *b);
+
 /* ==== Device silence (device_silence.c) =================================== */
 
 /*
@@ -197,7 +221,7 @@ struct silence_watch {
     bool is_judged;        /* the outlook includes its last row */
     bool is_due;           /* as of the last check */
     bool has_group;        /* its alert is grouped, or leads others */
-    uint8_t member_max;    /* of the group that it leads, up to 255 */
+    uint16_t member_max;   /* of the group that it leads */
     enum outage_role role; /* while it is silent */
     int64_t alone_s;       /* when a leader stopped covering it; or 0 */
     int64_t muted_s; /* when `silent` of the same device last covered it */
@@ -234,7 +258,7 @@ struct device_silence {
     uint32_t silent_count;
     struct silence_watch whole; /* of the stream */
     bool is_mixed; /* some devices are irregular, so each one stands alone */
-    bool has_news; /* something has become due; see outage_watch.h */
+    bool has_news; /* something has become due; see recorder_silence.h */
     struct cadence all;    /* of all devices together */
     struct outage longest; /* of the recent ones */
     struct outage restart; /* it ends with the first input of this run */

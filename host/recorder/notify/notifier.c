@@ -110,7 +110,8 @@ static void queue_notification(struct notifier *notifier,
         return;
     }
     message_compose(&notifier->hook->names, event, &model.notification, &texts);
-    if (event->reach == EVENT_REDUNDANT) { /* its reminders would reach all */
+    /* Its reminders would reach all. */
+    if (event->reach == EVENT_REDUNDANT && !model.notification.is_end) {
         model.notification.class = NOTIFY_NOTICE;
     }
     identify_entry(notifier, event, pair->end, &model);
@@ -235,9 +236,10 @@ static void on_hook_event(void *context, const struct hook_event *event) {
     } else if (event->reach == EVENT_TALLY) {
         targets &= notifier->grouping_targets;
     } else if (event->reach == EVENT_REDUNDANT) {
-        targets &= notify_queue_route(&notifier->queue, NOTIFY_NOTICE);
+        targets &= notify_queue_route(&notifier->queue, NOTIFY_NOTICE) |
+                   notify_route_audience(&notifier->queue, event->alert);
     }
-    queue_notification(notifier, event, targets);
+    queue_notification(notifier, event, targets & ~event->withheld);
     drop_excess(notifier);
     notify_file_append(&notifier->file);
     notifier_schedule(notifier);
@@ -344,6 +346,12 @@ static unsigned route_alert(struct notifier *notifier,
     if (report_rule(notifier, alert, &report)) {
         notify_route_describe(&notifier->queue, &report, &present);
         entry->notification.priority = present.priority;
+    }
+    /* recorder/silence decides which further targets learn of an outage. */
+    if (incident_is_withheld(alert) ||
+        (alert->key.kind == ALERT_RULE && alert->key.node == 0)) {
+        return notify_route_select(&notifier->queue, &present) &
+               entry->audience;
     }
     return notify_route_select(&notifier->queue, &present);
 }

@@ -233,6 +233,7 @@ void notify_history_expire(struct notify_queue *queue, int64_t now_ms);
 
 /* ==== Routing (notify_route.c) ============================================ */
 
+struct alert;
 struct rule_report;
 
 /* NULL if `name` is, or if the rule has been removed. */
@@ -252,6 +253,9 @@ unsigned notify_route_select(const struct notify_queue *queue,
  * point into the previous entry of its subject.
  */
 void notify_route_entry(struct notify_queue *queue, struct notify_entry *model);
+/* The targets that were given the start of an alert, which may be NULL. */
+unsigned notify_route_audience(struct notify_queue *queue,
+                               const struct alert *alert);
 /* The targets that take over an entry from a removed target. */
 unsigned notify_route_heirs(const struct notify_queue *queue,
                             const struct notify_entry *entry);

@@ -88,12 +88,27 @@ void notify_route_entry(struct notify_queue *queue,
             own->priority = start->notification.priority;
         }
     }
-    if (own->is_end && notification_reports_target(own)) {
+    if (notification_reports_target(own)
+            ? own->is_end
+            : start != NULL && own->class == NOTIFY_RULE &&
+                  strcmp(own->kind, "healthy") == 0) {
         model->waiting &= model->audience;
     }
     /* Whoever was told of the start must not be left with it. */
     model->waiting &=
         notify_route_select(queue, own) | (own->is_end ? model->audience : 0);
+}
+
+unsigned notify_route_audience(struct notify_queue *queue,
+                               const struct alert *alert) {
+    const struct notify_entry *entry =
+        alert != NULL ? notify_queue_find(queue, incident_subject(alert))
+                      : NULL;
+
+    return entry != NULL && !entry->notification.is_end &&
+                   entry->notification.alert_id == alert_id(alert)
+               ? entry->audience
+               : 0;
 }
 
 unsigned notify_route_heirs(const struct notify_queue *queue,

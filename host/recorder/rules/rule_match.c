@@ -647,7 +647,6 @@ void rule_set_put_series(struct rule_set *set, const struct rule_row *row,
                          const struct series_row *values) {
     uint32_t end;
 
-    set->losses_since_row = 0;
     if (row->is_refused &&
         name_table_find(&set->streams, qres_cell_of(row->stream)) ==
             NAME_NONE) {
@@ -696,7 +695,6 @@ void rule_set_put_cells(struct rule_set *set, const struct rule_row *row,
                         struct qres_cell header, struct qres_cell cells) {
     uint32_t end;
 
-    set->losses_since_row = 0;
     for (uint32_t i = find_bindings(set, row->stream, &end); i < end; i++) {
         check_cells(set, &set->bindings.items[i], row, header, cells);
     }

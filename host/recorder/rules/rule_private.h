@@ -15,14 +15,6 @@
 /* A single burst that reaches further back is an import. */
 #define RULE_FIRST_BATCH_MAX_S 7200
 
-static inline int64_t rule_min(int64_t a, int64_t b) {
-    return a < b ? a : b;
-}
-
-static inline int64_t rule_max(int64_t a, int64_t b) {
-    return a > b ? a : b;
-}
-
 /* ==== Rule state (rule_state.c) =========================================== */
 
 /* The key in the label of a series; empty if it has none. */
@@ -413,9 +405,6 @@ int64_t rule_readings_hold_s(const struct rule_set *set,
 bool rule_readings_is_stale(const struct rule_set *set,
                             const struct rule_series *series, int64_t time_ms);
 void rule_readings_check(struct rule_set *set, int64_t now_s);
-/* For hook->is_redundant. */
-bool rule_readings_cover_incident(const struct rule_set *set,
-                                  const struct alert *incident);
 struct alert_key rule_readings_key(const struct rule_set *set,
                                    const struct rule_series *series);
 void rule_readings_list(struct rule_set *set, const struct rule_series *series);
@@ -423,7 +412,7 @@ struct rule_report rule_readings_report(struct rule_set *set,
                                         const struct rule_series *series);
 /* `remark` is appended to the message. */
 void rule_readings_notify(struct rule_set *set, struct rule_series *series,
-                          const char *remark);
+                          unsigned withheld, const char *remark);
 /* `reason` is NULL if a value has arrived. */
 void rule_readings_end_loss(struct rule_set *set, struct rule_series *series,
                             const char *reason);

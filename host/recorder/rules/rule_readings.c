@@ -1,8 +1,8 @@
 /*
- * rule_readings.c: reports rules that have lost their readings.
+ * rule_readings.c: finds the rules that have lost their readings.
  *
  * Module: recorder/rules. Spec: spec/alerts.md 7.4. Such a rule cannot fire,
- * which must not be mistaken for good news.
+ * which must not be mistaken for good news. recorder/silence has it reported.
  */
 #include "behaviour_table.h"
 #include "rule_gate_private.h"
@@ -14,31 +14,14 @@
 #define HOLD_MIN_S         300
 #define STALE_MIN_S        3600 /* a newer value is better evidence than none */
 #define MISSED_MAX         4    /* samples in a row */
-#define IN_OUTAGE_MAX      3    /* reports of devices that stopped together */
 #define TOGETHER_S         60   /* between series that stop together */
-#define GOVERNING_MAX_S    86400 /* a longer `no data` rule is a last resort */
+#define CONDITION_MAX_S    86400 /* for which a second one hides a loss */
 #define UPLOAD_SLACK_S     10    /* between delays that count as equal */
 #define UPLOAD_HABIT_COUNT 64    /* bursts for which a slow one counts */
 #define UPLOAD_MAX_S       86400
 #define UPLOAD_GROWTH      4 /* bounds what one outage can teach */
 
-#define OUTAGE_REMARK       "; more devices may be affected"
 #define RULE_PRIORITY_USUAL 4 /* of a start, in ntfy */
-#define DEVICE_NAME_SIZE    ((size_t)2 * ALERT_TEXT_SIZE)
-
-struct device_loss {
-    int64_t reported_s;      /* the latest report; or 0 */
-    int64_t ruled_s;         /* the same for `no data` rules */
-    const struct rule *rule; /* one of those */
-    uint32_t count;          /* of series without readings */
-};
-
-/* The devices with a series that lacks data. */
-struct loss_survey {
-    struct name_table names;
-    ARRAY(struct device_loss) devices;
-    struct u32_array reported; /* numbers of series */
-};
 
 static bool is_omitted(const struct rule_series *series) {
     return (series->present_rows == RULE_PRESENT_ROWS ||
@@ -54,11 +37,7 @@ static bool is_unusual_dropout(const struct rule_series *series) {
 
 static struct entity_status find_entity(const struct rule_set *set,
                                         const struct rule_series *series) {
-    const struct hook *hook = set->hook;
-
-    return hook->entities != NULL
-               ? hook->find_entity(hook->entities, rule_series_key(set, series))
-               : (struct entity_status){.state = ENTITY_AVAILABLE};
+    return hook_find_entity(set->hook, rule_series_key(set, series));
 }
 
 /* Whether Home Assistant has called its entity unavailable for a while. */
@@ -67,54 +46,13 @@ static bool is_unavailable(const struct rule_set *set,
     return find_entity(set, series).state == ENTITY_LOST;
 }
 
-/* For name_device(), because the InfluxDB integration may add tags. */
-static struct rule_subject find_owner(const struct rule_set *set,
-                                      const struct rule_series *series) {
-    const struct entity_status entity = find_entity(set, series);
-    struct rule_subject subject = rule_state_subject(&set->state, series);
-
-    subject.series =
-        entity.state == ENTITY_LOST ? entity.series : subject.series;
-    return subject;
-}
-
-/*
- * A device has the same tags in all streams, except that the entities of Home
- * Assistant differ in a word such as "temperature".
- */
-static void name_device(const char *stream, const char *series,
-                        char out[DEVICE_NAME_SIZE]) {
-    static const char entity_tag[] = "entity_id=";
-    const char *tags = series + strcspn(series, "{");
-    const char *id = strstr(tags, entity_tag);
-    struct qres_cell word = {0};
-
-    if (id != NULL) {
-        const char *rest;
-
-        id += strlen(entity_tag);
-        rest = id + strcspn(id, "_,}");
-        word = name_find_word(
-            (struct qres_cell){(const uint8_t *)rest, strcspn(rest, ",}")},
-            QUANTITY_WORDS);
-    }
-    if (word.size != 0) {
-        const char *start = (const char *)word.text;
-
-        (void)snprintf(out, DEVICE_NAME_SIZE, "%.*s%s", (int)(start - id), id,
-                       start + word.size);
-    } else {
-        (void)snprintf(out, DEVICE_NAME_SIZE, "%s",
-                       strlen(tags) > strlen("{}") ? tags : stream);
-    }
-}
-
 /* ---- audience ----------------------------------------------------------- */
 
-static bool reaches_targets(const struct rule_set *set, const struct rule *rule,
-                            const struct rule *other) {
-    return target_names_cover(rule->setting->targets, set->usual_targets,
-                              other->setting->targets);
+static struct device_identity identify(const struct rule_set *set,
+                                       const struct rule_series *series) {
+    const struct alert_key key = rule_series_key(set, series);
+
+    return device_identify(key.stream, key.series);
 }
 
 static bool is_routed(const struct rule_set *set) {
@@ -143,29 +81,21 @@ static void add_audience(struct rule_set *set,
     report->targets = set->loss_targets;
 }
 
-/*
- * One report stands for the rules of a device, and the last one of an outage
- * for those of further devices, so it has to reach the targets of them all.
- */
+/* One report stands for all rules whose series on the device have stopped. */
 static void widen_audience(struct rule_set *set,
-                           const struct rule_series *series, bool is_outage,
+                           const struct rule_series *series,
                            struct rule_report *report) {
-    const struct rule_subject own = find_owner(set, series);
-    int64_t latest_s =
-        rule_readings_since_s(series) + TOGETHER_S +
-        (is_outage ? rule_readings_behaviour(set, series).gap_s : 0);
-    char device[DEVICE_NAME_SIZE];
-    char name[DEVICE_NAME_SIZE];
+    const struct device_identity own = identify(set, series);
+    const int64_t latest_s = rule_readings_since_s(series) + TOGETHER_S;
 
     if (!is_routed(set)) {
         return;
     }
-    name_device(own.stream, own.series, device);
     set->loss_targets[0] = '\0';
     report->priority = series->rule->setting->priority;
     for (size_t i = 0; i < set->state.series.count; i++) {
         const struct rule_series *other = &set->state.series.items[i];
-        struct rule_subject subject;
+        struct device_identity device;
 
         if (other->rule == NULL || other->rule->setting->is_no_data ||
             (other->rule->first != NULL && other->loss == LOSS_NONE &&
@@ -173,9 +103,8 @@ static void widen_audience(struct rule_set *set,
             rule_readings_since_s(other) > latest_s) {
             continue;
         }
-        subject = find_owner(set, other);
-        name_device(subject.stream, subject.series, name);
-        if (is_outage || strcmp(name, device) == 0) {
+        device = identify(set, other);
+        if (device_is_same(&own, &device)) {
             add_audience(set, other->rule->setting, report);
         }
     }
@@ -208,9 +137,12 @@ void rule_readings_list(struct rule_set *set,
 }
 
 static void send_event(struct rule_set *set, struct rule_series *series,
-                       const char *kind, const struct rule_report *report) {
-    const struct hook_event event = {
-        .kind = kind, .key = rule_readings_key(set, series), .report = report};
+                       const char *kind, const struct rule_report *report,
+                       unsigned withheld) {
+    const struct hook_event event = {.kind = kind,
+                                     .key = rule_readings_key(set, series),
+                                     .withheld = withheld,
+                                     .report = report};
     char text[HOOK_TEXT_SIZE];
 
     if (hook_is_silenced(set->hook, event.key)) {
@@ -246,29 +178,20 @@ struct rule_report rule_readings_report(struct rule_set *set,
         (void)snprintf(report.remark, sizeof report.remark, "; it is %s",
                        find_entity(set, series).text);
     }
-    widen_audience(set, series, false, &report);
+    widen_audience(set, series, &report);
     return report;
 }
 
 void rule_readings_notify(struct rule_set *set, struct rule_series *series,
-                          const char *remark) {
+                          unsigned withheld, const char *remark) {
     struct rule_report report = rule_readings_report(set, series);
 
-    if (strcmp(remark, OUTAGE_REMARK) == 0) {
-        widen_audience(set, series, true, &report);
-    }
     rule_text_append(remark, report.remark, sizeof report.remark);
-    send_event(set, series, "missing", &report);
+    send_event(set, series, "missing", &report, withheld);
 }
 
 void rule_readings_end_loss(struct rule_set *set, struct rule_series *series,
                             const char *reason) {
-    series->is_back = series->loss == LOSS_REPORTED && reason == NULL &&
-                      find_entity(set, series).is_flapping;
-    if (series->is_back) {
-        series->unknown_s = 0;
-        return;
-    }
     if (series->loss == LOSS_REPORTED) {
         const struct rule_words words = rule_series_words(set, series);
         struct rule_report report = {REPORT_READINGS_AGAIN, words.rule,
@@ -284,7 +207,7 @@ void rule_readings_end_loss(struct rule_set *set, struct rule_series *series,
         }
         alert_store_end(&set->hook->alerts, rule_readings_key(set, series),
                         wall_clock_s());
-        send_event(set, series, "healthy", &report);
+        send_event(set, series, "healthy", &report, 0);
     }
     if (series->rule != NULL) {
         series->rule->lost_count -= series->loss != LOSS_NONE;
@@ -429,10 +352,10 @@ static void apply_partner(struct rule_set *set, struct rule_series *series,
                    rule_state_subject(&set->state, series).stream) == 0;
 
         window->is_open &=
-            has_stopped_too || now_s - partner->seen_s > GOVERNING_MAX_S;
+            has_stopped_too || now_s - partner->seen_s > CONDITION_MAX_S;
     } else if (partner->gate->changes.count > 1 &&
                last->time_ms - last[-1].time_ms > UNKNOWN_MAX_S * 1000 &&
-               now_s - series->seen_s < GOVERNING_MAX_S) {
+               now_s - series->seen_s < CONDITION_MAX_S) {
         window->start_s = rule_max(window->start_s, last->time_ms / 1000);
     }
 }
@@ -519,203 +442,14 @@ static bool has_lost_readings(struct rule_set *set, struct rule_series *series,
     return has_exceeded_hold(set, series, held_s, now_s);
 }
 
-/* ---- one report per device ---------------------------------------------- */
-
-static void note_report(struct loss_survey *survey, const struct rule_set *set,
-                        const struct rule_series *series) {
-    (void)ARRAY_PUSH(&survey->reported,
-                     (uint32_t)(series - set->state.series.items));
-}
-
-static void note_report_time(struct device_loss *device,
-                             const struct rule_series *series) {
-    device->reported_s = rule_max(device->reported_s, series->lost_s);
-}
-
-static bool reports_no_data(const struct rule_series *series) {
-    return series->rule != NULL && series->rule->setting->is_no_data &&
-           series->is_reported && !series->is_placeholder;
-}
-
-/* Whether its `no data` rule will report an outage that began at `start_s`. */
-static bool governs_outage(const struct rule_series *series, int64_t start_s) {
-    return series->rule != NULL && series->rule->setting->is_no_data &&
-           series->rule->setting->duration_ms / 1000 <= GOVERNING_MAX_S &&
-           !series->is_placeholder && !series->is_backlog &&
-           (series->rule->second == NULL || !rule_gate_is_closed(series)) &&
-           rule_readings_since_s(series) <= start_s + TOGETHER_S;
-}
-
-/* A rule on the same series, on its device or on its stream; or NULL. */
-static const struct rule *find_governor(struct rule_set *set,
-                                        const struct rule_series *series) {
-    const struct rule_subject own = rule_state_subject(&set->state, series);
-    const char *labels[] = {own.series, incident_find_device(own.series), ""};
-
-    for (size_t i = 0; i < set->rules.count; i++) {
-        const struct rule_setting *setting = set->rules.items[i].setting;
-
-        for (size_t k = 0;
-             setting->is_no_data && k < sizeof labels / sizeof *labels; k++) {
-            const struct rule_subject subject = {
-                setting->fingerprint, setting->name, own.stream, labels[k]};
-            const struct rule_series *other =
-                rule_state_find(&set->state, &subject);
-
-            if (other != NULL && !rule_gate_is_closed(other) &&
-                governs_outage(other, rule_readings_since_s(series)) &&
-                reaches_targets(set, other->rule, series->rule)) {
-                return other->rule;
-            }
-        }
-    }
-    return NULL;
-}
-
-/* NULL without memory. */
-static struct device_loss *claim_device(struct loss_survey *survey,
-                                        const char *stream,
-                                        const char *series) {
-    char name[DEVICE_NAME_SIZE];
-    uint32_t number;
-
-    name_device(stream, series, name);
-    number = name_table_find(&survey->names, qres_cell_of(name));
-    if (number == NAME_NONE &&
-        ARRAY_PAD(&survey->devices, (size_t)survey->names.count + 1) ==
-            QRES_OK) {
-        number = name_table_add(&survey->names, qres_cell_of(name));
-    }
-    return number != NAME_NONE ? &survey->devices.items[number] : NULL;
-}
-
-/* A `no data` rule reports the series that stopped with its own. */
-static void survey_series(struct loss_survey *survey, struct rule_set *set,
-                          const struct rule_series *series) {
-    bool is_silent = reports_no_data(series);
-    const struct rule *rule = NULL;
-    struct rule_subject subject;
-    struct device_loss *device;
-
-    if (series->rule == NULL || (series->loss == LOSS_NONE && !is_silent)) {
-        return;
-    }
-    if (series->loss == LOSS_REPORTED) {
-        note_report(survey, set, series);
-    }
-    subject = find_owner(set, series);
-    device = claim_device(survey, subject.stream, subject.series);
-    if (device == NULL) {
-        return;
-    }
-    device->count += !is_silent;
-    if (is_silent) {
-        rule = series->rule;
-    } else if (series->loss == LOSS_REPORTED) {
-        note_report_time(device, series);
-    } else if (!series->probe.is_doubted && !is_unavailable(set, series)) {
-        rule = find_governor(set, series);
-    }
-    if (rule != NULL) {
-        device->ruled_s =
-            rule_max(device->ruled_s, series->seen_s + HOLD_MIN_S);
-        if (device->rule == NULL || reaches_targets(set, rule, device->rule)) {
-            device->rule = rule;
-        }
-    }
-}
-
-/* Whether the targets of its rule learn of the loss in another way. */
-static bool is_covered(struct rule_set *set, const struct device_loss *device,
-                       const struct rule_series *series) {
-    const int64_t reported_s = device->reported_s;
-
-    return series->seen_s <= reported_s ||
-           (reported_s != 0 && find_entity(set, series).is_flapping) ||
-           (device->rule != NULL && series->seen_s <= device->ruled_s &&
-            (reaches_targets(set, device->rule, series->rule) ||
-             find_governor(set, series) != NULL));
-}
-
-/* The reports of its rule for devices that stopped with it, as behind a hub. */
-static unsigned count_shared_reports(const struct loss_survey *survey,
-                                     const struct rule_set *set,
-                                     const struct rule_series *series) {
-    unsigned count = 0;
-
-    for (size_t i = 0; i < survey->reported.count && count < IN_OUTAGE_MAX;
-         i++) {
-        const struct rule_series *other =
-            &set->state.series.items[survey->reported.items[i]];
-        int64_t apart_s =
-            rule_readings_since_s(series) - rule_readings_since_s(other);
-        const struct rule_series *first = apart_s > 0 ? other : series;
-
-        count += other->rule == series->rule &&
-                 series->seen_s <= other->lost_s &&
-                 (llabs(apart_s) <= rule_readings_behaviour(set, first).gap_s ||
-                  (is_unavailable(set, series) && is_unavailable(set, other)));
-    }
-    return count;
-}
-
-static void report_loss(struct loss_survey *survey, struct rule_set *set,
-                        struct rule_series *series, int64_t now_s) {
-    struct rule_subject subject = find_owner(set, series);
-    struct device_loss *device =
-        claim_device(survey, subject.stream, subject.series);
-    /* The rule of each such entity reports it, and it needs no time. */
-    const bool is_entity = is_unavailable(set, series);
-    /* A device that sends an error code is not part of an outage. */
-    int64_t outage_count =
-        series->probe.is_doubted
-            ? 0
-            : rule_max(count_shared_reports(survey, set, series),
-                       is_entity ? 0 : set->losses_since_row);
-
-    if (device == NULL ||
-        hook_is_cut_off(set->hook, rule_readings_key(set, series))) {
-        return;
-    }
-    if (is_covered(set, device, series) || outage_count >= IN_OUTAGE_MAX) {
-        series->lost_s = now_s;
-        return;
-    }
-    /* The other series of a device that has returned need time to follow. */
-    if ((series->lost_s != 0 &&
-         llabs(now_s - rule_max(series->lost_s, set->ready_s)) <
-             rule_max(is_entity ? 0 : rule_readings_hold_s(set, series),
-                      HOLD_MIN_S)) ||
-        !event_limit_take(&set->loss_quota, RECORDER_EVENTS_MAX, now_s)) {
-        return;
-    }
-    series->loss = LOSS_REPORTED;
-    series->lost_s = now_s;
-    note_report_time(device, series);
-    set->losses_since_row++;
-    note_report(survey, set, series);
-    rule_state_touch(&set->state, series);
-    rule_readings_list(set, series);
-    rule_readings_notify(set, series,
-                         outage_count + 1 == IN_OUTAGE_MAX ? OUTAGE_REMARK
-                         : device->count > 1 && !is_entity
-                             ? "; other checks of this device have none either"
-                             : "");
-}
-
 void rule_readings_check(struct rule_set *set, int64_t now_s) {
     struct rule_series *all = set->state.series.items;
     size_t count = set->state.series.count;
-    struct loss_survey survey = {0};
 
     rule_partner_survey(set, now_s);
     for (size_t i = 0; i < count; i++) {
         struct rule_series *series = &all[i];
 
-        if (series->rule != NULL && series->is_back && series->unknown_s == 0 &&
-            find_entity(set, series).state == ENTITY_AVAILABLE) {
-            rule_readings_end_loss(set, series, NULL);
-        }
         if (series->rule != NULL && series->loss == LOSS_NONE &&
             !series->rule->setting->is_no_data &&
             has_lost_readings(set, series, now_s)) {
@@ -733,97 +467,89 @@ void rule_readings_check(struct rule_set *set, int64_t now_s) {
             !series->follows_unknowns) {
             rule_state_touch(&set->state, series);
         }
-        survey_series(&survey, set, series);
     }
-    for (size_t i = 0; i < count; i++) {
-        struct rule_series *series = &all[i];
-
-        if (series->loss == LOSS_UNREPORTED && series->rule != NULL &&
-            is_expected(set, series, now_s)) {
-            report_loss(&survey, set, series, now_s);
-        }
-    }
-    name_table_free(&survey.names);
-    ARRAY_FREE(&survey.devices);
-    ARRAY_FREE(&survey.reported);
 }
 
-/* ---- incidents ---------------------------------------------------------- */
+/* ---- reports ------------------------------------------------------------ */
 
-/* A stream with one device has the incident in place of that device. */
-static bool is_same_device(const struct rule_set *set,
-                           struct rule_subject subject,
-                           const struct alert_key *key) {
-    const struct behaviour_table *table =
-        behaviour_set_claim(set->hook->behaviours, key->stream);
-    const char *device = key->series;
-    char label[SERIES_LABEL_SIZE];
-    char names[2][DEVICE_NAME_SIZE];
+bool rule_readings_next(struct rule_set *set, struct rule_lack *lack) {
+    while (set != NULL && lack->next < set->state.series.count) {
+        struct rule_series *series = &set->state.series.items[lack->next++];
+        const struct rule *rule = series->rule;
 
-    if (table != NULL && table->keys.count == 1) {
-        if (strcmp(subject.stream, key->stream) == 0) {
-            return true;
-        }
-        device_silence_name(name_table_at(&table->keys, 0), label);
-        device = label;
-    }
-    name_device(subject.stream, subject.series, names[0]);
-    name_device(key->stream, device, names[1]);
-    return strcmp(names[0], names[1]) == 0;
-}
-
-/* Whether `no data` rules report every device of a silent stream. */
-static bool covers_stream(const struct rule_set *set,
-                          const struct alert *incident) {
-    const struct behaviour_table *table =
-        behaviour_set_claim(set->hook->behaviours, incident->key.stream);
-    struct name_table devices = {0};
-    bool is_complete;
-
-    for (size_t i = 0; i < set->state.series.count; i++) {
-        const struct rule_series *series = &set->state.series.items[i];
-        struct rule_subject subject;
-        struct qres_cell device;
-
-        if (!reports_no_data(series) &&
-            !governs_outage(series, incident->start_s)) {
+        if (rule == NULL ||
+            (rule->setting->is_no_data
+                 ? !series->is_reported || series->is_placeholder
+                 : series->loss == LOSS_NONE)) {
             continue;
         }
-        subject = rule_state_subject(&set->state, series);
-        device = qres_cell_of(incident_find_device(subject.series));
-        if (strcmp(subject.stream, incident->key.stream) == 0 &&
-            name_table_find(&devices, device) == NAME_NONE) {
-            (void)name_table_add(&devices, device);
+        *lack =
+            (struct rule_lack){lack->next,
+                               rule_series_key(set, series),
+                               rule->setting,
+                               rule_readings_since_s(series),
+                               series->seen_s,
+                               rule_readings_behaviour(set, series).gap_s,
+                               .is_unavailable = is_unavailable(set, series),
+                               .is_error_code = series->probe.is_doubted};
+        if (rule->setting->is_no_data) {
+            lack->sent_s = series->seen_s + rule->setting->duration_ms / 1000;
+        } else {
+            lack->key.node = 0;
+            lack->sent_s = series->loss == LOSS_REPORTED ? series->lost_s : 0;
+            lack->is_due = is_expected(set, series, set->checked_s);
         }
+        return true;
     }
-    is_complete = table != NULL && devices.count != 0 &&
-                  devices.count >= table->keys.count;
-    name_table_free(&devices);
-    return is_complete;
+    return false;
 }
 
-bool rule_readings_cover_incident(const struct rule_set *set,
-                                  const struct alert *incident) {
-    bool is_entity = strstr(incident->text, UNAVAILABLE_ADVICE) != NULL;
+static struct rule_series *find_lacking(const struct rule_set *set,
+                                        const struct rule_lack *lack) {
+    return &set->state.series.items[lack->next - 1];
+}
 
-    /* Any other text names further devices or columns. */
-    if (!is_entity && strstr(incident->text, SILENCE_TEXT) == NULL) {
-        return false;
+void rule_readings_defer(struct rule_set *set, const struct rule_lack *lack,
+                         int64_t now_s) {
+    if (lack->sent_s == 0) {
+        find_lacking(set, lack)->lost_s = now_s;
     }
-    for (size_t i = 0; i < set->state.series.count; i++) {
-        const struct rule_series *series = &set->state.series.items[i];
+}
 
-        /* A known failure does not wait for a `no data` rule. */
-        if ((series->loss == LOSS_REPORTED || reports_no_data(series) ||
-             (!is_entity && governs_outage(series, incident->start_s))) &&
-            (is_entity
-                 ? is_unavailable(set, series)
-                 : llabs(series->last_ms / 1000 - incident->start_s) <=
-                       rule_max(rule_readings_behaviour(set, series).gap_s,
-                                UNKNOWN_MAX_S)) &&
-            is_same_device(set, find_owner(set, series), &incident->key)) {
-            return true;
+/* The other series of a device that has returned need time to follow. */
+bool rule_readings_admit(struct rule_set *set, const struct rule_lack *lack,
+                         int64_t now_s) {
+    const struct rule_series *series = find_lacking(set, lack);
+    const int64_t wait_s =
+        rule_max(lack->is_unavailable ? 0 : rule_readings_hold_s(set, series),
+                 HOLD_MIN_S);
+
+    return (series->lost_s == 0 || lack->sent_s != 0 ||
+            llabs(now_s - rule_max(series->lost_s, set->ready_s)) >= wait_s) &&
+           event_limit_take(&set->loss_quota, RECORDER_EVENTS_MAX, now_s);
+}
+
+void rule_readings_raise(struct rule_set *set, struct rule_lack *lack,
+                         unsigned withheld, const char *remark) {
+    struct rule_series *series = find_lacking(set, lack);
+    const uint64_t id = alert_key_id(&lack->key);
+
+    /* The rules of a series share one such alert, and the last one ends it. */
+    for (size_t i = 0; i < set->state.series.count; i++) {
+        struct rule_series *other = &set->state.series.items[i];
+
+        if (other->loss == LOSS_REPORTED && other->rule != NULL) {
+            const struct alert_key key = rule_readings_key(set, other);
+
+            if (alert_key_id(&key) == id) {
+                other->loss = LOSS_UNREPORTED;
+                rule_state_touch(&set->state, other);
+            }
         }
     }
-    return incident->key.series[0] == '\0' && covers_stream(set, incident);
+    series->loss = LOSS_REPORTED;
+    series->lost_s = lack->sent_s = wall_clock_s();
+    rule_state_touch(&set->state, series);
+    rule_readings_list(set, series);
+    rule_readings_notify(set, series, withheld, remark);
 }

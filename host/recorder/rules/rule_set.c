@@ -47,7 +47,7 @@ void rule_set_repeat(struct rule_set *set, const struct alert_key *key) {
             continue;
         }
         if (key->node == 0 && series->loss == LOSS_REPORTED) {
-            rule_readings_notify(set, series, "");
+            rule_readings_notify(set, series, 0, "");
         } else if (series->phase == RULE_FIRING && series->node == key->node) {
             series->is_reported = false;
             series->quota.count = 0;
@@ -161,7 +161,6 @@ static void restore_series(struct rule_set *set, struct rule_series *series) {
             series->rule->lost_count += series->loss != LOSS_NONE;
             series->rule->has_placeholder |= series->is_placeholder;
             if (series->loss == LOSS_REPORTED) {
-                set->losses_since_row++;
                 rule_readings_list(set, series);
             }
             if (series->phase == RULE_FIRING) {
@@ -252,7 +251,6 @@ bool rule_set_can_lock(const struct rule_set *set, const char *state) {
 }
 
 void rule_set_configure(struct rule_set *set, const struct settings *settings) {
-    set->usual_targets = settings->notify_to;
     /* A rule keeps a series for 30 days, long after it has left its place. */
     set->series_max =
         2 * (uint64_t)rule_max(settings->max_series, SERIES_USUAL_MAX);
@@ -281,7 +279,6 @@ bool rule_set_take_state(struct rule_set *set, const struct settings *settings,
     set->on_sample = rule_batch_put;
     set->on_phase = rule_series_set_phase;
     hook->rules = settings->rules != NULL ? set : NULL;
-    hook->is_redundant = rule_readings_cover_incident;
     hook->report_rule = rule_set_report;
     restore_state(set, STATE_PATH(RULE_STATE_PATH, state));
     return true;

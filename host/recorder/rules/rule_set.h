@@ -27,6 +27,14 @@ struct rule_setting;
 struct time_zone;
 struct unset_clock;
 
+static inline int64_t rule_min(int64_t a, int64_t b) {
+    return a < b ? a : b;
+}
+
+static inline int64_t rule_max(int64_t a, int64_t b) {
+    return a > b ? a : b;
+}
+
 /* ==== Rule state (rule_state.c) =========================================== */
 
 /*
@@ -104,8 +112,7 @@ struct rule_series {
     bool has_varied;    /* it is not a sensor that sends only its alarm */
     bool is_superseded; /* it is one, and a new alarm is ending its alert */
     bool is_unknown_saved;
-    bool is_back;      /* but its entity flaps, so its loss has not ended yet */
-    bool has_unknowns; /* several since the last sample */
+    bool has_unknowns;     /* several since the last sample */
     bool follows_unknowns; /* several before it */
     uint8_t present_rows;  /* of its device, with this field among others */
     uint8_t column_rows;   /* of its table, with this column */
@@ -321,9 +328,7 @@ struct rule_set {
     uv_check_t check;
     bool is_started;
     bool has_input_ended;
-    unsigned losses_since_row; /* that were reported */
-    const char *usual_targets; /* `notify-to`; or NULL */
-    char loss_targets[512];    /* of the latest such report */
+    char loss_targets[512]; /* of the latest report of lost readings */
     struct hook_quota loss_quota;
     struct hook_quota log_quota; /* of changes that send no event */
     unsigned ticks;
@@ -491,5 +496,33 @@ int rule_replay_print(char **words);
 
 /* Prints how often it would have fired, as a query child does. */
 int rule_preview_print(char **words);
+
+/* ==== Lost readings (rule_readings.c) ===================================== */
+
+/* A series that has lost its readings, or for which `no data` has fired. */
+struct rule_lack {
+    size_t next;          /* the number of the series, plus 1 */
+    struct alert_key key; /* of the alert that reports it */
+    const struct rule_setting *setting;
+    int64_t since_s; /* it has had no readings */
+    int64_t seen_s;  /* the arrival of the last one */
+    int64_t gap_s;   /* the longest recurring one */
+    int64_t sent_s;  /* when it was reported; or 0 */
+    bool is_due;     /* a loss, of which the rule's targets must know by now */
+    bool is_unavailable;
+    bool is_error_code;
+};
+
+/* Moves to the next one; `lack` starts zeroed. `set` may be NULL. */
+bool rule_readings_next(struct rule_set *set, struct rule_lack *lack);
+/* Notes that the rule's targets have other messages about the loss. */
+void rule_readings_defer(struct rule_set *set, const struct rule_lack *lack,
+                         int64_t now_s);
+/* Whether to report it now, which counts towards the limit of events. */
+bool rule_readings_admit(struct rule_set *set, const struct rule_lack *lack,
+                         int64_t now_s);
+/* Raises its alert, and sends `missing` with the remark appended. */
+void rule_readings_raise(struct rule_set *set, struct rule_lack *lack,
+                         unsigned withheld, const char *remark);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * availability.c: reports the entities that Home Assistant calls unavailable.
+ * availability.c: follows the entities that Home Assistant calls unavailable.
  *
  * Module: recorder/source. Spec: spec/behaviour.md 8.
  */
@@ -13,49 +13,35 @@
 #include "utf8.h"
 #include "wall_clock.h"
 
-#define WAIT_S       480 /* outlasts a restart of Home Assistant or a hub */
-#define CONNECTED_S  180 /* for Home Assistant to publish its states again */
-#define RULE_LEAD_S  30  /* so that a rule's report can cover the incident */
-#define TOGETHER_S   240 /* between entities that share a notification */
-#define SKEW_S       60  /* between Home Assistant's clock and the recorder's */
-#define UNKNOWN_S    3600 /* outlasts the first reading after a restart */
-#define RETURN_S     120  /* a shorter one does not restart the wait */
-#define SETTLE_S     60   /* from its last failure until an entity is lost */
-#define CHECK_S      10
-#define NO_GROUP     1
-#define LEFT_BEHIND  (-1) /* by its group, so it awaits another report */
-#define OTHERS_NAMED 3
-#define VALUE_SIZE   41
-#define ENTITY_MAX   20000
-
-struct entity {
-    struct source *source;
-    int64_t since_s;  /* it is unavailable; or 0 */
-    int64_t due_s;    /* when its wait ended; or 0 */
-    int64_t group_s;  /* when its group was reported; one of the above; or 0 */
-    int64_t wait_s;   /* 0: forever */
-    int64_t failed_s; /* the last time; later than `since_s` if it flaps */
-    int64_t former_s; /* `since_s` before its return */
-    int64_t brief_s;  /* until when that return counts as brief */
-    bool has_flapped; /* in its last outage */
-    bool is_unknown;  /* its last payload was `unknown` */
-    bool was_down;    /* it has been `unavailable` since its last value */
-    bool can_rest;    /* it was `unknown` for long before its first value */
-    bool is_exempt;
-    bool is_outdated; /* the broker retains `unavailable`, but it is back */
-    char value[VALUE_SIZE]; /* the last known one */
-};
+#define WAIT_S      480  /* outlasts a restart of Home Assistant or a hub */
+#define CONNECTED_S 180  /* for Home Assistant to publish its states again */
+#define RULE_LEAD_S 30   /* so that a rule's report can cover the incident */
+#define LATE_S      240  /* after which it is named with others */
+#define SKEW_S      60   /* between Home Assistant's clock and the recorder's */
+#define UNKNOWN_S   3600 /* outlasts the first reading after a restart */
+#define RETURN_S    120  /* a shorter one does not restart the wait */
+#define SETTLE_S    60   /* from its last failure until an entity is lost */
+#define CHECK_S     10
+#define ENTITY_MAX  20000
 
 /* ---- entities ----------------------------------------------------------- */
 
-static struct alert_key key_of(const struct availability *all,
-                               const struct entity *entity) {
+struct alert_key entity_key(const struct entity *entity) {
+    const struct stream_config *config = &entity->source->stream.config;
+    const struct availability *all = config->hook->entities;
     const char *id = (const char *)name_table_at(
                          &all->ids, (uint32_t)(entity - all->entities.items))
                          .text;
 
-    return (struct alert_key){ALERT_SILENT, entity->source->stream.config.name,
-                              strchr(id, '\t') + 1, 0};
+    return (struct alert_key){ALERT_SILENT, config->name, strchr(id, '\t') + 1,
+                              0};
+}
+
+int64_t entity_late_s(const struct entity *entity) {
+    if (entity->wait_s == WAIT_S && !entity->is_unknown) {
+        return entity->since_s + LATE_S - 1;
+    }
+    return entity->due_s != 0 ? entity->due_s - 1 : INT64_MAX;
 }
 
 /* NULL unless it is active. */
@@ -76,7 +62,7 @@ static void init_entity(struct availability *all, struct entity *entity,
     const struct qres_cell field = {(const uint8_t *)label,
                                     (size_t)(device - label)};
     struct qres_cell key = qres_cell_after(qres_cell_of(device), *device != 0);
-    const struct alert *alert = find_alert(all, key_of(all, entity));
+    const struct alert *alert = find_alert(all, entity_key(entity));
     struct series_overrides set;
 
     key.size -= key.size != 0;
@@ -86,12 +72,11 @@ static void init_entity(struct availability *all, struct entity *entity,
     entity->wait_s = set.has_hold ? (int64_t)set.hold_s : WAIT_S;
     entity->is_exempt = set.is_exempt || entity->wait_s == 0;
     if (alert != NULL && entity->is_exempt) {
-        alert_store_end(&config->hook->alerts, key_of(all, entity),
+        alert_store_end(&config->hook->alerts, entity_key(entity),
                         wall_clock_s());
     } else if (alert != NULL) { /* a crash may have lost the file */
         entity->since_s = entity->due_s = alert->start_s;
         entity->failed_s = alert->raised_s;
-        entity->group_s = NO_GROUP;
     }
 }
 
@@ -148,16 +133,12 @@ struct entity_status availability_find(const struct availability *all,
         const struct entity *each = &all->entities.items[i];
 
         /* Another MQTT stream may be that of a second Home Assistant. */
-        if ((each->since_s != 0 ||
-             (each->has_flapped && wall_clock_s() < each->brief_s)) &&
+        if (each->since_s != 0 &&
             (each->source == source || source->type != &topic_source) &&
-            has_tags_of(key.series, key_of(all, each).series)) {
-            return (struct entity_status){
-                each->since_s == 0 ? ENTITY_AVAILABLE
-                : each->due_s != 0 ? ENTITY_LOST
-                                   : ENTITY_UNAVAILABLE,
-                each->since_s, key_of(all, each).series, word_state(each),
-                each->has_flapped};
+            has_tags_of(key.series, entity_key(each).series)) {
+            return (struct entity_status){each->due_s != 0 ? ENTITY_LOST
+                                                           : ENTITY_UNAVAILABLE,
+                                          each->since_s, word_state(each)};
         }
     }
     return (struct entity_status){.state = ENTITY_AVAILABLE};
@@ -190,7 +171,7 @@ bool availability_are_twins(const struct availability *all, struct alert_key a,
 static void append_value(const struct availability *all,
                          const struct entity *entity, const char *words,
                          char text[ALERT_TEXT_SIZE]) {
-    const struct alert_key key = key_of(all, entity);
+    const struct alert_key key = entity_key(entity);
     struct display_name name;
     const char *word;
 
@@ -228,54 +209,40 @@ bool availability_word_return(const struct availability *all,
     return true;
 }
 
-/* Whether its alert has, or will have, a notification of its own. */
-static bool is_leader(const struct availability *all,
-                      const struct entity *entity) {
-    const struct alert *alert = find_alert(all, key_of(all, entity));
-
-    return alert != NULL && find_role(all, alert) == OUTAGE_LEADER;
-}
-
-static void raise_alert(struct availability *all, struct entity *entity,
-                        enum outage_role role, const char *advice) {
+void availability_raise(struct availability *all, struct entity *entity,
+                        struct silence_report report) {
     struct hook *hook = all->set->config.hook;
-    const struct alert_key key = key_of(all, entity);
-    bool is_new = find_alert(all, key) == NULL;
+    const struct alert_key key = entity_key(entity);
+    const struct alert *alert = find_alert(all, key);
+    bool is_repeat = alert != NULL && find_role(all, alert) == OUTAGE_LEADER;
     char text[ALERT_TEXT_SIZE];
 
     (void)snprintf(text, sizeof text, "%s", word_state(entity));
     append_value(all, entity, ", last value ", text);
     (void)snprintf(strchr(text, '\0'), sizeof text - strlen(text), "; %s",
-                   advice);
+                   report.advice);
     alert_store_raise(&hook->alerts, key, entity->since_s, text);
-    if (entity->group_s == LEFT_BEHIND && is_leader(all, entity)) {
+    if (is_repeat) {
         incident_worsen(&hook->alerts, find_alert(all, key));
     }
-    incident_set_role(&hook->alerts, key, role);
-    entity->group_s = NO_GROUP;
-    entity->due_s = wall_clock_s();
+    incident_set_role(&hook->alerts, key, report.role);
+    entity->watch.role = report.role;
+    entity->due_s = entity->due_s != 0 ? entity->due_s : report.now_s;
     all->has_changed = true;
-    if (is_new && role != OUTAGE_MUTED &&
+    if (!report.is_sent && report.role != OUTAGE_MUTED &&
         event_limit_admit(&entity->source->stream.monitor.silence.limit, hook,
-                          EVENT_SILENT, entity->due_s)) {
+                          EVENT_SILENT, report.now_s)) {
         hook_alert(hook, "silent", key, "%s is %s", key.series, text);
     }
 }
 
-/* When a hub returns, its entities get time to follow the first one. */
-static void leave_behind(struct entity *entity, int64_t now_s) {
-    entity->group_s = LEFT_BEHIND;
-    entity->due_s = now_s + TOGETHER_S;
-}
-
 static void end_outage(struct availability *all, struct entity *entity) {
     struct hook *hook = all->set->config.hook;
-    const struct alert_key key = key_of(all, entity);
+    const struct alert_key key = entity_key(entity);
     const struct alert *alert = find_alert(all, key);
     bool was_sent = alert != NULL && find_role(all, alert) != OUTAGE_MUTED;
     const int64_t now_s = wall_clock_s();
     const int64_t away_s = now_s - entity->failed_s;
-    const int64_t group_s = entity->group_s;
 
     alert_store_end(&hook->alerts, key, now_s);
     if (was_sent &&
@@ -283,101 +250,19 @@ static void end_outage(struct availability *all, struct entity *entity) {
                           EVENT_BACK, now_s)) {
         hook_alert(hook, "back", key, "%s is available again", key.series);
     }
-    for (size_t i = 0; group_s > NO_GROUP && i < all->entities.count; i++) {
-        if (all->entities.items[i].group_s == group_s) {
-            leave_behind(&all->entities.items[i], now_s);
-        }
-    }
-    entity->former_s = entity->since_s;
+    /* After an alert, the next failure is a new one. */
+    entity->former_s = alert == NULL ? entity->since_s : 0;
     entity->brief_s = now_s + (away_s < RETURN_S ? away_s : RETURN_S);
-    entity->since_s = entity->due_s = entity->group_s = 0;
-    all->has_changed = true;
-}
-
-static bool awaits_report(const struct entity *entity) {
-    return entity->since_s != 0 && entity->group_s <= 0 && !entity->is_exempt;
-}
-
-/* Whether a rule has reported it. */
-static bool is_ruled(const struct availability *all,
-                     const struct entity *entity) {
-    const struct hook *hook = all->set->config.hook;
-    struct alert alert = {key_of(all, entity), .text = UNAVAILABLE_ADVICE};
-
-    alert.key.series = incident_find_device(alert.key.series);
-    return hook->rules != NULL && hook->is_redundant(hook->rules, &alert);
-}
-
-static bool joins_group(const struct availability *all,
-                        const struct entity *entity,
-                        const struct entity *leader, int64_t now_s) {
-    return entity != leader && awaits_report(entity) &&
-           entity->group_s == leader->group_s &&
-           (entity->due_s != 0 ||
-            (entity->wait_s == WAIT_S && !entity->is_unknown &&
-             now_s - entity->since_s >= TOGETHER_S)) &&
-           !is_leader(all, entity) && !is_ruled(all, entity);
-}
-
-/* Silencing one entity must not hide the others. */
-static void report_group(struct availability *all, struct entity *leader,
-                         int64_t now_s) {
-    struct hook *hook = all->set->config.hook;
-    bool is_alone =
-        hook_is_silenced(hook, key_of(all, leader)) || is_ruled(all, leader);
-    char advice[ALERT_TEXT_SIZE] = "check the hub or integration, because "
-                                   "other entities are too: ";
-    size_t count = 0;
-
-    for (size_t i = 0; !is_alone && i < all->entities.count; i++) {
-        struct entity *each = &all->entities.items[i];
-        const struct alert_key key = key_of(all, each);
-        size_t size = strlen(advice);
-        struct display_name name;
-
-        if (!joins_group(all, each, leader, now_s)) {
-            continue;
-        }
-        if (count++ < OTHERS_NAMED) {
-            display_name_find(&hook->names, key.stream, key.series, &name);
-            (void)snprintf(advice + size, sizeof advice - size, "%s%.*s",
-                           count > 1 ? ", " : "",
-                           (int)utf8_prefix_size((const uint8_t *)name.device,
-                                                 strlen(name.device), 48),
-                           name.device);
-        }
-        raise_alert(all, each, OUTAGE_MEMBER, UNAVAILABLE_ADVICE);
-        each->group_s = now_s;
-    }
-    if (count > OTHERS_NAMED) {
-        (void)snprintf(strchr(advice, '\0'), sizeof advice - strlen(advice),
-                       " and %zu more", count - OTHERS_NAMED);
-    }
-    raise_alert(all, leader, OUTAGE_LEADER,
-                count != 0 ? advice : UNAVAILABLE_ADVICE);
-    leader->group_s = count != 0 ? now_s : NO_GROUP;
-}
-
-static bool has_lost_leader(const struct availability *all,
-                            const struct entity *member) {
-    if (find_role(all, find_alert(all, key_of(all, member))) != OUTAGE_MEMBER) {
-        return false;
-    }
-    for (size_t i = 0; member->group_s != NO_GROUP && i < all->entities.count;
-         i++) {
-        const struct entity *each = &all->entities.items[i];
-
-        if (each->group_s == member->group_s && is_leader(all, each)) {
-            return false;
-        }
-    }
-    return true;
+    entity->since_s = entity->due_s = 0;
+    entity->watch = (struct silence_watch){0};
+    all->has_changed = all->has_news = true;
 }
 
 /* ---- input -------------------------------------------------------------- */
 
 static void keep_value(struct entity *entity, struct qres_cell state) {
-    size_t size = utf8_prefix_size(state.text, state.size, VALUE_SIZE - 1);
+    size_t size =
+        utf8_prefix_size(state.text, state.size, ENTITY_VALUE_SIZE - 1);
 
     for (size_t i = 0; i < size; i++) {
         entity->value[i] = (char)(state.text[i] < ' ' ? ' ' : state.text[i]);
@@ -388,7 +273,7 @@ static void keep_value(struct entity *entity, struct qres_cell state) {
 /* Many other sensors rest in `unknown`, as an idle washer's remaining time. */
 static bool needs_value(const struct availability *all,
                         const struct entity *entity) {
-    const struct alert_key key = key_of(all, entity);
+    const struct alert_key key = entity_key(entity);
     struct display_name name;
 
     display_name_find(&all->set->config.hook->names, key.stream, key.series,
@@ -439,17 +324,21 @@ void availability_note(struct availability *all, struct source *source,
         entity->since_s = entity->failed_s = now_s;
         all->has_changed = true;
     } else if (entity->since_s == 0 && !(is_retained && entity->is_outdated)) {
-        entity->has_flapped = now_s < entity->brief_s && entity->former_s != 0;
-        entity->since_s = entity->has_flapped ? entity->former_s : now_s;
+        entity->since_s = now_s < entity->brief_s && entity->former_s != 0
+                              ? entity->former_s
+                              : now_s;
         entity->failed_s = now_s;
         entity->is_outdated = false;
         all->has_changed = true;
         /* This message is about to end an offline alert, but is no recovery. */
-        device = key_of(all, entity);
+        device = entity_key(entity);
         device.series = incident_find_device(label);
         if (!entity->is_exempt && find_alert(all, device) != NULL &&
             find_role(all, find_alert(all, device)) == OUTAGE_LEADER) {
-            raise_alert(all, entity, OUTAGE_MUTED, UNAVAILABLE_ADVICE);
+            availability_raise(all, entity,
+                               (struct silence_report){UNAVAILABLE_ADVICE,
+                                                       now_s,
+                                                       .role = OUTAGE_MUTED});
         }
     }
 }
@@ -461,8 +350,7 @@ void availability_note(struct availability *all, struct source *source,
  * also those with which Home Assistant starts.
  */
 static void compare_routes(struct availability *all, struct entity *entity) {
-    const char *own = key_of(all, entity).series;
-    bool is_offline = false;
+    const char *own = entity_key(entity).series;
 
     for (size_t i = 0; i < all->set->count; i++) {
         struct source *source = &all->set->sources[i];
@@ -473,29 +361,18 @@ static void compare_routes(struct availability *all, struct entity *entity) {
             continue;
         }
         for (uint32_t k = 0; k < silence->entries.count; k++) {
-            const struct silence_entry *entry = &silence->entries.items[k];
-            bool is_newer = entry->cadence.newest_s > entity->failed_s + SKEW_S;
-
-            if ((!is_newer &&
-                 (!entry->is_silent || entry->watch.role != OUTAGE_LEADER)) ||
-                !has_tags_of(device_silence_label(silence, k), own)) {
-                continue;
-            }
-            if (is_newer) {
+            if (silence->entries.items[k].cadence.newest_s >
+                    entity->failed_s + SKEW_S &&
+                has_tags_of(device_silence_label(silence, k), own)) {
                 end_outage(all, entity);
                 entity->is_outdated = true;
                 return;
             }
-            is_offline = true;
         }
-    }
-    if (is_offline && awaits_report(entity)) {
-        raise_alert(all, entity, OUTAGE_MUTED, UNAVAILABLE_ADVICE);
     }
 }
 
-static void check_entity(struct availability *all, struct entity *entity,
-                         int64_t now_s) {
+static void check_entity(struct entity *entity, int64_t now_s) {
     const int64_t wait_s = entity->is_unknown && entity->wait_s == WAIT_S
                                ? UNKNOWN_S
                                : entity->wait_s;
@@ -503,40 +380,30 @@ static void check_entity(struct availability *all, struct entity *entity,
     if (entity->failed_s > now_s) { /* the clock was set back */
         entity->since_s = entity->failed_s = now_s;
     }
-    if (entity->due_s > now_s + TOGETHER_S ||
-        (entity->due_s == 0 && wait_s != 0 &&
-         now_s - entity->since_s >= wait_s &&
-         (entity->failed_s == entity->since_s ||
-          now_s - entity->failed_s >= SETTLE_S))) {
+    if (entity->due_s > now_s || (entity->due_s == 0 && wait_s != 0 &&
+                                  now_s - entity->since_s >= wait_s &&
+                                  (entity->failed_s == entity->since_s ||
+                                   now_s - entity->failed_s >= SETTLE_S))) {
         entity->due_s = now_s;
-    }
-    if (entity->group_s > 0 && has_lost_leader(all, entity)) {
-        leave_behind(entity, now_s);
     }
 }
 
-static void check_entities(struct availability *all, int64_t now_s) {
+/* Nothing is due until Home Assistant has had time to publish its states. */
+static void check_entities(struct availability *all, bool is_current,
+                           int64_t now_s) {
     for (size_t i = 0; i < all->entities.count; i++) {
         struct entity *each = &all->entities.items[i];
+        const bool was_due = each->watch.is_due;
 
-        if (each->since_s != 0) {
+        if (is_current && each->since_s != 0) {
             compare_routes(all, each);
         }
-        if (each->since_s != 0) {
-            check_entity(all, each, now_s);
+        if (is_current && each->since_s != 0) {
+            check_entity(each, now_s);
         }
-    }
-    /* The first pass lets a leader keep the rest of its group. */
-    for (int pass = 0; pass < 2; pass++) {
-        for (size_t i = 0; i < all->entities.count; i++) {
-            struct entity *each = &all->entities.items[i];
-
-            if (awaits_report(each) && each->due_s != 0 &&
-                now_s - each->due_s >= RULE_LEAD_S &&
-                (pass != 0 || is_leader(all, each))) {
-                report_group(all, each, now_s);
-            }
-        }
+        each->watch.is_due = is_current && each->due_s != 0 &&
+                             now_s - each->due_s >= RULE_LEAD_S;
+        all->has_news |= each->watch.is_due && !was_due;
     }
 }
 
@@ -549,9 +416,9 @@ static int format_file(struct availability *all) {
 
         if (each->since_s != 0 || each->is_outdated) {
             RETURN_IF_ERROR(state_file_print(
-                &all->file, "%lld,%lld\t%lld\t%s\t%s\n",
-                (long long)each->since_s, (long long)each->failed_s,
-                (long long)each->group_s, each->value,
+                &all->file, "%lld,%lld\t%d\t%s\t%s\n", (long long)each->since_s,
+                (long long)each->failed_s,
+                each->due_s != 0 ? each->watch.member_max + 1 : 0, each->value,
                 (const char *)name_table_at(&all->ids, i).text));
         }
     }
@@ -576,7 +443,7 @@ static void restore_entity(struct availability *all, char *line) {
             (struct alert_key){ALERT_SILENT, fields[3], fields[4], 0},
             wall_clock_s());
     } else if ((entity = claim_entity(all, source, fields[4])) != NULL) {
-        const int64_t group_s = strtoll(fields[1], NULL, 10);
+        const int64_t report = strtoll(fields[1], NULL, 10);
         const char *comma = strchr(fields[0], ',');
         const int64_t failed_s =
             comma != NULL ? strtoll(comma + 1, NULL, 10) : 0;
@@ -589,9 +456,13 @@ static void restore_entity(struct availability *all, char *line) {
                                                                    : since_s;
         }
         entity->is_outdated = entity->since_s == 0;
-        if (group_s != 0 && since_s != 0 && !entity->is_exempt) {
+        if (report != 0 && since_s != 0 && !entity->is_exempt) {
             entity->due_s = since_s;
-            entity->group_s = group_s < 0 ? LEFT_BEHIND : group_s;
+        }
+        /* Release 0.7 has a time here, or -1 if its group has shrunk. */
+        if (report != 0 && report <= ENTITY_MAX + 1) {
+            entity->watch.member_max =
+                (uint16_t)(report < 0 ? ENTITY_MAX : report - 1);
         }
     }
 }
@@ -619,6 +490,7 @@ void availability_open(struct availability *all, struct source_set *set,
     size_t at = 0;
 
     *all = (struct availability){.path = strdup(path), .work.data = all};
+    set->config.hook->entities = all;
     if (all->path == NULL) {
         return;
     }
@@ -638,9 +510,7 @@ void availability_tick(struct availability *all, int64_t connected_s) {
         return;
     }
     all->checked_s = now_s;
-    if (connected_s >= CONNECTED_S) {
-        check_entities(all, now_s);
-    }
+    check_entities(all, connected_s >= CONNECTED_S, now_s);
     if (all->has_changed && !all->is_saving && format_file(all) == QRES_OK) {
         all->has_changed = false;
         all->is_saving = true;

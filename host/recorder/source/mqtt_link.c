@@ -231,7 +231,6 @@ static bool open_session(struct mqtt_link *link) {
     if (!config->is_test) {
         availability_open(&link->entities, link->set,
                           STATE_PATH("%s.entities", link->session.prefix));
-        config->hook->entities = &link->entities;
         config->hook->find_entity = availability_find;
         config->hook->are_twins = availability_are_twins;
         config->hook->word_return = availability_word_return;
@@ -277,29 +276,30 @@ static bool open_client(struct mqtt_link *link) {
     return true;
 }
 
-static bool is_cut_off(const struct mqtt_link *link, struct alert_key key) {
-    const struct source *source = source_set_find(link->set, key.stream);
+/* NULL unless the stream gets its rows from the broker. */
+static const struct source *find_fed(const struct mqtt_link *link,
+                                     const char *stream) {
+    const struct source *source =
+        link != NULL ? source_set_find(link->set, stream) : NULL;
 
-    /* An entity that is still unavailable has no need to connect again. */
-    if (availability_find(&link->entities, key).state == ENTITY_LOST) {
-        return false;
-    }
-    return source != NULL &&
-           (source->type == &topic_source ||
-            source->last_input == topic_source.key) &&
-           broker_watch_excuses(&link->watch, &source->stream, key);
+    return source != NULL && (source->type == &topic_source ||
+                              source->last_input == topic_source.key)
+               ? source
+               : NULL;
 }
 
-/* With `notify = rules`, a program would not learn of the broker either. */
-static void offer_cover(struct mqtt_link *link) {
-    struct hook *hook = link->set->config.hook;
+bool mqtt_link_is_down_for(const struct mqtt_link *link, const char *stream) {
+    return link != NULL && link->watch.is_down &&
+           find_fed(link, stream) != NULL;
+}
 
-    hook->broker = NULL;
-    if (link->set->settings->exec == NULL ||
-        (hook->omitted_classes >> NOTIFY_FAILURE & 1) == 0) {
-        hook->broker = link;
-        hook->is_cut_off = is_cut_off;
-    }
+bool mqtt_link_is_cut_off(const struct mqtt_link *link, struct alert_key key) {
+    const struct source *source = find_fed(link, key.stream);
+
+    /* An entity that is still unavailable has no need to connect again. */
+    return source != NULL &&
+           broker_watch_excuses(&link->watch, &source->stream, key) &&
+           availability_find(&link->entities, key).state != ENTITY_LOST;
 }
 
 bool mqtt_link_open(struct mqtt_link **link, struct source_set *set) {
@@ -315,13 +315,11 @@ bool mqtt_link_open(struct mqtt_link **link, struct source_set *set) {
         news("out of memory");
         return false;
     }
-    offer_cover(*link);
     return open_session(*link) && open_client(*link);
 }
 
 void mqtt_link_attach(struct mqtt_link *link, struct mqtt_target *target) {
     if (link != NULL) {
-        offer_cover(link); /* a reload may have changed the targets */
         target->recorder = link->session.client_id;
         target->client = link->client;
     }

@@ -11,7 +11,6 @@
 
 #include "base_collections.h"
 #include "lines.h"
-#include "outage_watch.h"
 #include "radio_predictive.h"
 #include "recorder_stream.h"
 #include "replica_forward.h"
@@ -221,7 +220,6 @@ struct source_set {
     struct name_table names; /* of the streams, numbered like the sources */
     struct stream_locator locator;
     int64_t swept_s;
-    struct outage_watch outages;
 };
 
 /*
@@ -313,6 +311,10 @@ void mqtt_link_close(struct mqtt_link *link);
 /* After the event loop has ended. Accepts NULL. */
 void mqtt_link_free(struct mqtt_link *link);
 
+/* Whether the stream depends on a broker that is lost. Both accept NULL. */
+bool mqtt_link_is_down_for(const struct mqtt_link *link, const char *stream);
+/* The same for a device, and also until it has had time to report again. */
+bool mqtt_link_is_cut_off(const struct mqtt_link *link, struct alert_key key);
 const struct mqtt_client_stats *mqtt_link_stats(const struct mqtt_link *link);
 uint64_t mqtt_link_skipped(const struct mqtt_link *link, enum mqtt_skip why);
 /* Adds the object "mqtt" to the open JSON object, unless `link` is NULL. */

@@ -170,8 +170,8 @@ static bool is_outdated(const struct stream_config *config,
     return row->fields[0].value.type != SERIES_NULL &&
            hook_find_entity(
                config->hook,
-               (struct alert_key){.stream = config->name, .series = label}) !=
-               ENTITY_AVAILABLE;
+               (struct alert_key){.stream = config->name, .series = label})
+                   .state != ENTITY_AVAILABLE;
 }
 
 /* ---- payloads ----------------------------------------------------------- */

@@ -1,14 +1,13 @@
 /*
  * reporters.c: relates the streams and devices of a recorder to each other.
  *
- * Module: recorder/source. Spec: spec/behaviour.md 7.
+ * Module: recorder/silence. Spec: spec/behaviour.md 7.
  */
-#include "outage_watch.h"
+#include "recorder_silence_private.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "recorder_source.h"
 #include "uplink_receiver.h"
 
 #define SIBLING_FACTOR 3
@@ -21,34 +20,56 @@ struct host_list {
 
 /* ---- identities --------------------------------------------------------- */
 
-static uint32_t hash_name(uint64_t seed, struct qres_cell name) {
-    return name.size != 0 ? hash_bytes(seed, name) | 1 : 0;
-}
+void device_index_add(struct device_index *index,
+                      const struct device_identity *identity, size_t item) {
+    const uint32_t hashes[] = {identity->tags, identity->host, identity->stem};
 
-static void identify_entity(struct reporter *reporter, struct qres_cell key) {
-    struct series_key_reader reader;
-    bool is_sensor =
-        qres_cell_same(series_key_value(&reader, key, qres_cell_of("domain")),
-                       qres_cell_of("sensor"));
-    struct qres_cell id =
-        series_key_value(&reader, key, qres_cell_of("entity_id"));
-    struct qres_cell stem = id;
-    size_t first = id.size;
-    struct qres_cell word;
+    for (size_t i = 0; i < 3; i++) {
+        const struct qres_cell name = {(const uint8_t *)&hashes[i], 4};
+        uint32_t number =
+            hashes[i] != 0 ? name_table_add(&index->hashes, name) : NAME_NONE;
 
-    for (size_t i = 0; i < id.size; i++) {
-        if (id.text[i] == '_') {
-            first = i < first ? i : first;
-            stem.size = is_sensor ? i : id.size;
+        if (number != NAME_NONE &&
+            ARRAY_PAD(&index->heads, index->hashes.count) == QRES_OK &&
+            ARRAY_RESERVE(&index->links, 1) == QRES_OK) {
+            index->links.items[index->links.count++] = (struct device_link){
+                *identity, (uint32_t)item, index->heads.items[number]};
+            index->heads.items[number] = (uint32_t)index->links.count;
         }
     }
-    word = name_find_word(qres_cell_after(id, first), QUANTITY_WORDS);
-    if (word.size != 0) {
-        stem.size = (size_t)(word.text - id.text) - 1;
+}
+
+bool device_index_next(const struct device_index *index,
+                       const struct device_identity *identity,
+                       struct device_cursor *cursor) {
+    const uint32_t hashes[] = {identity->tags, identity->host, identity->stem};
+
+    while (cursor->next != 0 || cursor->hash_count < 3) {
+        if (cursor->next != 0) {
+            const struct device_link *link =
+                &index->links.items[cursor->next - 1];
+
+            cursor->next = link->next;
+            cursor->item = link->item;
+            if (device_is_same(&link->identity, identity)) {
+                return true;
+            }
+        } else {
+            const struct qres_cell name = {
+                (const uint8_t *)&hashes[cursor->hash_count++], 4};
+            uint32_t number = name_table_find(&index->hashes, name);
+
+            cursor->next =
+                number < index->heads.count ? index->heads.items[number] : 0;
+        }
     }
-    reporter->stem = hash_name(0, stem);
-    reporter->quantity = hash_name(0, word);
-    reporter->is_diagnostic = name_find_word(word, DIAGNOSTIC_WORDS).size != 0;
+    return false;
+}
+
+void device_index_free(struct device_index *index) {
+    name_table_free(&index->hashes);
+    ARRAY_FREE(&index->heads);
+    ARRAY_FREE(&index->links);
 }
 
 /* Telegraf and Prometheus add other tags to each measurement of a host. */
@@ -65,25 +86,44 @@ static void identify_host(struct reporter *reporter, struct qres_cell key,
     number = name.size != 0 ? name_table_add(&hosts->names, name) : NAME_NONE;
     if (number != NAME_NONE &&
         ARRAY_PAD(&hosts->seen_s, hosts->names.count) == QRES_OK) {
-        reporter->host = number + 1;
+        reporter->identity.host = number + 1;
         if (reporter->seen_s > hosts->seen_s.items[number]) {
             hosts->seen_s.items[number] = reporter->seen_s;
         }
     }
 }
 
+/* ---- reporters ---------------------------------------------------------- */
+
+/* With a short hold, all that stopped together are late once one is due. */
+static void add_reporter(struct reporter_list *list, struct reporter reporter,
+                         const struct mqtt_link *mqtt) {
+    const struct device_outlook *outlook = &reporter.watch->outlook;
+    const int64_t rest_s = outlook->hold_s - reporter.span_s;
+    int64_t wait_s = reporter.span_s * 3 / 2;
+
+    if (rest_s > reporter.span_s && rest_s < wait_s) {
+        wait_s = rest_s;
+    }
+    reporter.late_s = reporter.seen_s + wait_s;
+    if (mqtt_link_is_down_for(mqtt, reporter.stream->config.name)) {
+        reporter.kind = REPORTER_CUT_OFF;
+    }
+    (void)ARRAY_PUSH(&list->all, reporter);
+}
+
 static struct reporter describe_device(struct stream *stream, uint32_t number,
                                        struct host_list *hosts) {
     struct device_silence *silence = &stream->monitor.silence;
     struct silence_entry *entry = &silence->entries.items[number];
-    struct qres_cell key = behaviour_table_key(
-        silence->behaviours, device_silence_label(silence, number));
+    const char *label = device_silence_label(silence, number);
     struct reporter reporter = {.stream = stream,
                                 .watch = &entry->watch,
                                 .device = number,
                                 .seen_s = cadence_seen_s(&entry->cadence),
                                 .gap_s = cadence_grace_s(&entry->cadence),
-                                .tags = hash_name(0, key),
+                                .identity =
+                                    device_identify(silence->stream, label),
                                 .is_silent = entry->is_silent};
 
     if (entry->watch.outlook.is_irregular) {
@@ -93,16 +133,18 @@ static struct reporter describe_device(struct stream *stream, uint32_t number,
         entry->watch.outlook.is_stated
             ? (int64_t)entry->watch.outlook.quiet_s * STATED_PERCENT / 100
             : reporter.gap_s;
-    identify_entity(&reporter, key);
-    identify_host(&reporter, key, hosts);
+    reporter.identity.is_counter = entry->watch.outlook.is_counter;
+    identify_host(&reporter, behaviour_table_key(silence->behaviours, label),
+                  hosts);
     return reporter;
 }
 
 /* A stream has the identity that all its reporting devices share. */
 static void add_stream(struct reporter_list *list, struct stream *stream,
-                       struct host_list *hosts) {
+                       const struct mqtt_link *mqtt, struct host_list *hosts) {
     struct device_silence *silence = &stream->monitor.silence;
-    struct reporter whole = {0};
+    struct reporter whole = {.identity = device_identify(silence->stream, "")};
+    struct device_identity *shared = &whole.identity;
     size_t count =
         device_silence_is_single(silence) ? 0 : silence->entries.count;
 
@@ -111,16 +153,17 @@ static void add_stream(struct reporter_list *list, struct stream *stream,
 
         /* An unavailable entity has its own alert, unless it had this one. */
         if ((device.is_silent && device.watch->role == OUTAGE_LEADER) ||
-            hook_find_entity(silence->hook, reporter_key(&device)) ==
+            hook_find_entity(silence->hook, reporter_key(&device)).state ==
                 ENTITY_AVAILABLE) {
-            (void)ARRAY_PUSH(&list->all, device);
+            add_reporter(list, device, mqtt);
         }
         if (!device.is_silent && whole.stream == NULL) {
             whole = device;
         } else if (!device.is_silent) {
-            whole.tags += device.tags;
-            whole.host = whole.host == device.host ? whole.host : 0;
-            whole.stem = whole.stem == device.stem ? whole.stem : 0;
+            shared->tags += device.identity.tags;
+            shared->host *= shared->host == device.identity.host;
+            shared->stem *= shared->stem == device.identity.stem;
+            shared->family *= shared->family == device.identity.family;
         }
     }
     whole.stream = stream;
@@ -132,7 +175,27 @@ static void add_stream(struct reporter_list *list, struct stream *stream,
                       : cadence_grace_s(&stream->cadence);
     whole.span_s = whole.gap_s;
     whole.is_silent = stream->stats.is_silent;
-    (void)ARRAY_PUSH(&list->all, whole);
+    add_reporter(list, whole, mqtt);
+}
+
+static void add_entity(struct reporter_list *list, struct entity *entity) {
+    const struct alert_key key = entity_key(entity);
+    struct stream *stream = &entity->source->stream;
+    struct alert_list *alerts = &stream->config.hook->alerts.list;
+    const struct alert *alert = alert_list_find(alerts, &key);
+    const struct reporter reporter = {stream,
+                                      entity,
+                                      &entity->watch,
+                                      device_identify(key.stream, key.series),
+                                      REPORTER_ENTITY,
+                                      .seen_s = entity->since_s,
+                                      .gap_s = ENTITY_RETURN_S,
+                                      .span_s = ENTITY_SPAN_S,
+                                      .late_s = entity_late_s(entity),
+                                      .is_silent = alert != NULL};
+
+    entity->watch.role = incident_role(alerts, alert);
+    (void)ARRAY_PUSH(&list->all, reporter);
 }
 
 /* Whether this time is in the second half of the reporter's silence. */
@@ -156,17 +219,20 @@ static void mark_unknown_schemas(struct reporter_list *list, size_t first,
             struct reporter *each = &list->all.items[k];
 
             /* A stream without rows has no devices yet. */
-            each->lacks_schema |=
-                each->device == NAME_NONE
+            if (each->device == NAME_NONE
                     ? k == first && stats.unknown_run == UPLINK_UNKNOWN_RUN
                     : strcmp(reporter_key(each).series, label) == 0 &&
                           is_long_after(list, each,
-                                        series_seconds(stats.last_frame_ns));
+                                        series_seconds(stats.last_frame_ns))) {
+                each->kind = REPORTER_NO_SCHEMA;
+            }
         }
     }
 }
 
-void reporters_collect(struct reporter_list *list, struct source_set *set) {
+void reporters_collect(struct reporter_list *list, struct silence_site site) {
+    struct source_set *set = site.set;
+    struct availability *entities = set->config.hook->entities;
     struct host_list hosts = {0};
 
     for (size_t i = 0; i < set->count; i++) {
@@ -174,7 +240,7 @@ void reporters_collect(struct reporter_list *list, struct source_set *set) {
         size_t first = list->all.count;
 
         if (!set->sources[i].is_over && !stream->config.is_predictive) {
-            add_stream(list, stream, &hosts);
+            add_stream(list, stream, site.mqtt, &hosts);
         }
         if (set->sources[i].uplinks != NULL) {
             mark_unknown_schemas(
@@ -184,9 +250,18 @@ void reporters_collect(struct reporter_list *list, struct source_set *set) {
     for (size_t i = 0; i < list->all.count; i++) {
         struct reporter *each = &list->all.items[i];
 
-        if (each->host - 1 < hosts.seen_s.count &&
-            is_long_after(list, each, hosts.seen_s.items[each->host - 1])) {
-            each->host = 0;
+        if (each->identity.host - 1 < hosts.seen_s.count &&
+            is_long_after(list, each,
+                          hosts.seen_s.items[each->identity.host - 1])) {
+            each->identity.host = 0;
+        }
+    }
+    list->device_count = list->all.count;
+    for (size_t i = 0; entities != NULL && i < entities->entities.count; i++) {
+        struct entity *each = &entities->entities.items[i];
+
+        if (each->since_s != 0 && !each->is_exempt) {
+            add_entity(list, each);
         }
     }
     name_table_free(&hosts.names);
@@ -194,24 +269,21 @@ void reporters_collect(struct reporter_list *list, struct source_set *set) {
 }
 
 struct alert_key reporter_key(const struct reporter *reporter) {
-    return device_silence_key(&reporter->stream->monitor.silence,
-                              reporter->device);
-}
-
-/* room_temperature and room_temperature_2 are two devices. */
-static bool are_siblings(const struct reporter *a, const struct reporter *b) {
-    return a->stem != 0 && a->stem == b->stem &&
-           (a->stream != b->stream || a->quantity != b->quantity ||
-            (a->quantity != 0 && a->watch->outlook.is_counter));
-}
-
-bool reporters_share_device(const struct reporter *a,
-                            const struct reporter *b) {
-    return (a->tags != 0 && a->tags == b->tags) ||
-           (a->host != 0 && a->host == b->host) || are_siblings(a, b);
+    return reporter->entity != NULL
+               ? entity_key(reporter->entity)
+               : device_silence_key(&reporter->stream->monitor.silence,
+                                    reporter->device);
 }
 
 /* ---- rests -------------------------------------------------------------- */
+
+/* Similar names are enough to suggest that a slow entity is only resting. */
+static bool are_siblings(const struct device_identity *a,
+                         const struct device_identity *b) {
+    return a->family == b->family &&
+           (a->stream != b->stream || a->quantity != b->quantity ||
+            (a->quantity != 0 && a->is_counter));
+}
 
 /* Whether the doors and lamps that are used daily have stopped, too. */
 static bool is_site_unused(const struct reporter_list *list,
@@ -220,7 +292,7 @@ static bool is_site_unused(const struct reporter_list *list,
     size_t daily = 0;
     size_t unused = 0;
 
-    for (size_t i = 0; i < list->all.count; i++) {
+    for (size_t i = 0; i < list->device_count; i++) {
         const struct reporter *each = &list->all.items[i];
 
         if (each->watch->role == OUTAGE_MEMBER &&
@@ -238,7 +310,7 @@ static bool is_site_unused(const struct reporter_list *list,
 
 static bool has_later_changes(const struct reporter_list *list,
                               const struct reporter *reporter) {
-    for (size_t i = 0; i < list->all.count; i++) {
+    for (size_t i = 0; i < list->device_count; i++) {
         const struct reporter *each = &list->all.items[i];
 
         if (each->watch->outlook.is_irregular &&
@@ -263,24 +335,25 @@ bool reporter_is_resting(const struct reporter_list *list,
     if (outlook->follows_use) { /* a stream of doors; nobody may be home */
         return has_later_changes(list, reporter);
     }
-    for (size_t i = 0; reporter->stem != 0 && i < list->all.count; i++) {
+    for (size_t i = 0; reporter->identity.family != 0 && i < list->device_count;
+         i++) {
         const struct reporter *other = &list->all.items[i];
         const struct device_outlook *its = &other->watch->outlook;
 
         if (other != reporter && other->device != NAME_NONE &&
-            are_siblings(reporter, other)) {
+            are_siblings(&reporter->identity, &other->identity)) {
             if (other->watch->role != OUTAGE_LEADER &&
                 other->seen_s > reporter->seen_s && !reporter->is_silent) {
                 return true; /* the device stopped later, and has its alert */
             }
             is_alive |= is_long_after(list, reporter, other->seen_s);
-            is_appliance |=
-                its->follows_use && !its->is_counter && !other->is_diagnostic;
+            is_appliance |= its->follows_use && !its->is_counter &&
+                            !other->identity.is_diagnostic;
             has_tariffs |= its->is_counter || other->stream == reporter->stream;
         }
     }
     if (!outlook->is_counter) {
-        return is_alive && (reporter->is_diagnostic ||
+        return is_alive && (reporter->identity.is_diagnostic ||
                             list->now_s - reporter->seen_s <
                                 SIBLING_FACTOR * reporter->gap_s);
     }

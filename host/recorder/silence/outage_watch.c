@@ -1,18 +1,18 @@
 /*
  * outage_watch.c: raises `silent`, with one notification for each cause.
  *
- * Module: recorder/source. Spec: spec/behaviour.md 7. The first alert of a
+ * Module: recorder/silence. Spec: spec/behaviour.md 7. The first alert of a
  * cause leads it and is sent. The others are grouped for as long as it lasts.
  */
-#include "outage_watch.h"
+#include "recorder_silence_private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "recorder_source.h"
 #include "uplink_receiver.h"
 #include "utf8.h"
+#include "wall_clock.h"
 
 #define RECHECK_S       60
 #define REPORTERS_PER_S 2000 /* a large site is checked less often */
@@ -22,15 +22,20 @@
 #define OTHERS_NAMED    3
 #define NAME_MAX_SIZE   48
 
-#define HUB_ADVICE    "check the hub, broker or network"
-#define MORE_TEXT     " and more"
+#define HUB_TEXT "check the hub"
+#define HUB_ADVICE                                                             \
+    HUB_TEXT ", broker or network" OUTAGE_OTHERS_TEXT "devices also stopped: "
+#define INTEGRATION_ADVICE                                                     \
+    HUB_TEXT " or integration" OUTAGE_OTHERS_TEXT "entities are too: "
+#define MORE_TEXT     " more"
 #define SCHEMA_ADVICE "its frames have an unknown schema; " UPLINK_SCHEMA_REMEDY
 
 struct outage_leader {
-    const struct reporter *reporter;
+    struct reporter *reporter;
     int64_t sent_s;
     bool is_shared; /* its alert names other devices, which are still down */
     bool has_more;  /* than it could name */
+    bool is_left_behind; /* others have returned, so it is reported again */
 };
 
 struct outage_check {
@@ -39,34 +44,23 @@ struct outage_check {
     struct reporter_list list;
     ARRAY(struct reporter *) stopped; /* silent, due or well on the way */
     ARRAY(struct outage_leader) leaders;
-    /* The latest reporter that has sent `silent`, by each of its identities. */
-    struct name_table identities;
-    ARRAY(const struct reporter *) senders;
+    struct device_index senders; /* of `silent`, numbered as in `list` */
 };
 
 /* Distinct physical devices that stopped together with a reporter. */
 struct other_devices {
     const struct reporter *items[OTHERS_NAMED + 1];
-    size_t count;
+    size_t count; /* entities are also counted beyond the items */
 };
 
 /* ---- causes ------------------------------------------------------------- */
-
-/* With a short hold, all that stopped together are late once one is due. */
-static bool is_late(const struct reporter *reporter, int64_t time_s) {
-    int64_t silent_s = time_s - reporter->seen_s;
-    int64_t rest_s = reporter->watch->outlook.hold_s - reporter->span_s;
-
-    return silent_s > reporter->span_s * 3 / 2 ||
-           (rest_s > reporter->span_s && silent_s > rest_s);
-}
 
 static bool has_stopped(const struct reporter *reporter, int64_t now_s) {
     const struct device_outlook *outlook = &reporter->watch->outlook;
 
     return reporter->is_silent || reporter->watch->is_due ||
            (device_outlook_is_watched(outlook) && reporter->span_s != 0 &&
-            is_late(reporter, now_s) &&
+            now_s > reporter->late_s &&
             (reporter->device != NAME_NONE ||
              device_silence_is_single(&reporter->stream->monitor.silence)));
 }
@@ -74,8 +68,20 @@ static bool has_stopped(const struct reporter *reporter, int64_t now_s) {
 static bool stopped_together(const struct reporter *a,
                              const struct reporter *b) {
     return a->seen_s <= b->seen_s + b->span_s &&
-           b->seen_s <= a->seen_s + a->span_s && !a->lacks_schema &&
-           !b->lacks_schema;
+           b->seen_s <= a->seen_s + a->span_s && a->kind == b->kind &&
+           a->kind < REPORTER_NO_SCHEMA;
+}
+
+static bool is_reported(const struct reporter *reporter) {
+    return reporter->is_silent && reporter->watch->role == OUTAGE_LEADER;
+}
+
+/* Programs act on single entities, so each unavailable one stands alone. */
+static bool is_one_device(const struct reporter *a, const struct reporter *b) {
+    return device_is_same(&a->identity, &b->identity) &&
+           ((a->entity == NULL && b->entity == NULL) ||
+            (a->identity.entity == b->identity.entity &&
+             (a->entity == NULL || b->entity == NULL)));
 }
 
 /* It is late only because the recorder was not running. */
@@ -83,13 +89,13 @@ static bool was_unheard(const struct outage_check *check,
                         const struct reporter *reporter, int64_t time_s) {
     const struct outage pause = check->watch->restart;
 
-    return reporter->seen_s < pause.end_s && time_s >= pause.end_s &&
-           time_s <= pause.end_s + reporter->span_s &&
-           !is_late(reporter, time_s - (pause.end_s - pause.start_s));
+    return reporter->entity == NULL && reporter->seen_s < pause.end_s &&
+           time_s >= pause.end_s && time_s <= pause.end_s + reporter->span_s &&
+           time_s - (pause.end_s - pause.start_s) <= reporter->late_s;
 }
 
 static bool overlaps(const struct reporter *a, const struct reporter *b) {
-    return a == b || reporters_share_device(a, b) ||
+    return a == b || is_one_device(a, b) ||
            (a->stream == b->stream &&
             (a->device == NAME_NONE || b->device == NAME_NONE));
 }
@@ -116,20 +122,25 @@ static struct other_devices find_others(const struct outage_check *check,
     const size_t count = check->stopped.count;
     struct other_devices others = {0};
 
-    for (size_t i = 0; i < 2 * count && others.count <= OTHERS_NAMED; i++) {
+    for (size_t i = 0; i < 2 * count && (others.count <= OTHERS_NAMED ||
+                                         reporter->entity != NULL);
+         i++) {
         const struct reporter *each = check->stopped.items[i % count];
         bool is_new =
             each->is_silent == (i >= count) &&
             each->seen_s + each->span_s >= stop_s &&
             stopped_together(reporter, each) && !overlaps(reporter, each) &&
+            (each->entity == NULL || !is_reported(each)) &&
             !(each->is_silent ? has_other_cause(check, reporter, each)
                               : was_unheard(check, each, check->list.now_s));
 
-        for (size_t k = 0; is_new && k < others.count; k++) {
+        for (size_t k = 0; is_new && k < others.count && k <= OTHERS_NAMED;
+             k++) {
             is_new = !overlaps(others.items[k], each);
         }
         if (is_new && !reporter_is_resting(&check->list, each)) {
-            others.items[others.count++] = each;
+            others.items[rule_min((int64_t)others.count++, OTHERS_NAMED)] =
+                each;
         }
     }
     return others;
@@ -150,16 +161,22 @@ static size_t count_others(const struct outage_check *check,
     return find_others(check, reporter, stop_s).count;
 }
 
+/* Two entities that fail at once are no coincidence, but two sensors may be. */
+static bool suggests_hub(const struct reporter *reporter, size_t other_count) {
+    return other_count >= (reporter->entity != NULL ? 1 : OTHERS_MIN);
+}
+
 static void add_leader(struct outage_check *check,
                        struct outage_leader leader) {
     (void)ARRAY_PUSH(&check->leaders, leader);
-    check->watch->is_settled &= !leader.is_shared;
+    check->watch->is_settled &= !leader.is_shared && !leader.is_left_behind;
 }
 
-/* If so, their device has failed in a new way. */
+/* If so, their device has failed in a new way. Home Assistant notices late. */
 static bool has_outlived(const struct reporter *reporter,
                          const struct reporter *first) {
-    return reporter->seen_s > first->seen_s + 2 * first->gap_s;
+    return reporter->entity == NULL &&
+           reporter->seen_s > first->seen_s + 2 * first->gap_s;
 }
 
 /* ---- physical devices --------------------------------------------------- */
@@ -168,44 +185,23 @@ static bool has_sent(const struct reporter *reporter) {
     return reporter->is_silent && reporter->watch->role != OUTAGE_MUTED;
 }
 
-/* NULL if the identity is 0, or without memory. */
-static const struct reporter **find_sender(struct outage_check *check,
-                                           uint32_t identity) {
-    const struct qres_cell name = {(const uint8_t *)&identity, sizeof identity};
-    uint32_t number =
-        identity != 0 ? name_table_add(&check->identities, name) : NAME_NONE;
-
-    return number != NAME_NONE && ARRAY_PAD(&check->senders,
-                                            check->identities.count) == QRES_OK
-               ? &check->senders.items[number]
-               : NULL;
-}
-
 static void add_sender(struct outage_check *check,
                        const struct reporter *reporter) {
-    const uint32_t ids[] = {reporter->tags, reporter->host, reporter->stem};
-
-    for (size_t i = 0; has_sent(reporter) && i < sizeof ids / sizeof *ids;
-         i++) {
-        const struct reporter **sender = find_sender(check, ids[i]);
-
-        if (sender != NULL &&
-            (*sender == NULL || (*sender)->seen_s < reporter->seen_s)) {
-            *sender = reporter;
-        }
+    if (has_sent(reporter)) {
+        device_index_add(&check->senders, &reporter->identity,
+                         (size_t)(reporter - check->list.all.items));
     }
 }
 
-static bool has_device_sent(struct outage_check *check,
+static bool has_device_sent(const struct outage_check *check,
                             const struct reporter *reporter) {
-    const uint32_t ids[] = {reporter->tags, reporter->host, reporter->stem};
+    struct device_cursor at = {0};
 
-    for (size_t i = 0; i < sizeof ids / sizeof *ids; i++) {
-        const struct reporter **sender = find_sender(check, ids[i]);
+    while (device_index_next(&check->senders, &reporter->identity, &at)) {
+        const struct reporter *sender = &check->list.all.items[at.item];
 
-        if (sender != NULL && *sender != NULL &&
-            reporters_share_device(*sender, reporter) &&
-            !has_outlived(reporter, *sender)) {
+        if (is_one_device(sender, reporter) &&
+            !has_outlived(reporter, sender)) {
             return true;
         }
     }
@@ -224,7 +220,7 @@ static bool is_covered(struct outage_check *check,
 
     return leader->has_more || reporter->is_silent ||
            input_s <= leader->reporter->seen_s + leader->reporter->span_s ||
-           ((is_late(reporter, leader->sent_s) ||
+           ((leader->sent_s > reporter->late_s ||
              leader->sent_s == check->list.now_s) &&
             !was_unheard(check, reporter, leader->sent_s)) ||
            has_device_sent(check, reporter);
@@ -236,7 +232,7 @@ find_leader(struct outage_check *check, const struct reporter *reporter) {
         const struct outage_leader *leader = &check->leaders.items[i];
         const struct reporter *first = leader->reporter;
 
-        if (reporters_share_device(first, reporter)
+        if (is_one_device(first, reporter)
                 ? !has_outlived(reporter, first)
                 : leader->is_shared && stopped_together(first, reporter) &&
                       is_covered(check, leader, reporter)) {
@@ -249,9 +245,11 @@ find_leader(struct outage_check *check, const struct reporter *reporter) {
 /* ---- alerts ------------------------------------------------------------- */
 
 static void write_advice(const struct outage_check *check,
+                         const struct reporter *reporter,
                          const struct other_devices *others,
                          char out[SILENCE_ADVICE_SIZE]) {
     char names[OTHERS_NAMED * (NAME_MAX_SIZE + 2) + 1] = "";
+    char more[32] = "";
 
     for (size_t i = 0; i < others->count && i < OTHERS_NAMED; i++) {
         const struct alert_key key = reporter_key(others->items[i]);
@@ -265,23 +263,38 @@ static void write_advice(const struct outage_check *check,
                                   strlen(name.device), NAME_MAX_SIZE),
             name.device);
     }
-    (void)snprintf(out, SILENCE_ADVICE_SIZE,
-                   HUB_ADVICE OUTAGE_OTHERS_TEXT "%s%s", names,
-                   others->count > OTHERS_NAMED ? MORE_TEXT : "");
+    if (others->count > OTHERS_NAMED && reporter->entity != NULL) {
+        (void)snprintf(more, sizeof more, " and %u" MORE_TEXT,
+                       (unsigned)(others->count - OTHERS_NAMED));
+    } else if (others->count > OTHERS_NAMED) {
+        (void)snprintf(more, sizeof more, " and" MORE_TEXT);
+    }
+    (void)snprintf(out, SILENCE_ADVICE_SIZE, "%s%s%s",
+                   reporter->entity != NULL ? INTEGRATION_ADVICE : HUB_ADVICE,
+                   names, more);
 }
 
+/* Without `advice`, the alert gives the usual one. */
 static void raise_silent(struct outage_check *check, struct reporter *reporter,
                          enum outage_role role, const char *advice) {
     struct device_silence *silence = &reporter->stream->monitor.silence;
-    const struct silence_report report = {advice, check->list.now_s, role,
-                                          has_sent(reporter)};
-    const struct cadence *cadence =
-        reporter->device != NAME_NONE
-            ? &silence->entries.items[reporter->device].cadence
-            : &reporter->stream->cadence;
+    struct silence_report report = {advice, check->list.now_s, role,
+                                    has_sent(reporter)};
 
-    device_silence_raise(silence, reporter->device, cadence, report);
-    if (reporter->device == NAME_NONE) {
+    if (advice == NULL) {
+        report.advice = reporter->entity != NULL ? UNAVAILABLE_ADVICE
+                        : reporter->kind == REPORTER_NO_SCHEMA ? SCHEMA_ADVICE
+                                                               : SILENCE_ADVICE;
+    }
+    if (reporter->entity != NULL) {
+        availability_raise(check->hook->entities, reporter->entity, report);
+    } else if (reporter->device != NAME_NONE) {
+        device_silence_raise(silence, reporter->device,
+                             &silence->entries.items[reporter->device].cadence,
+                             report);
+    } else {
+        device_silence_raise(silence, NAME_NONE, &reporter->stream->cadence,
+                             report);
         stream_set_silent(reporter->stream);
     }
     reporter->is_silent = true;
@@ -292,19 +305,19 @@ static void lead_outage(struct outage_check *check, struct reporter *reporter) {
     const struct other_devices others =
         find_others(check, reporter, reporter->seen_s);
     /* Silencing one device must not hide the others. */
-    bool is_shared = count_others(check, reporter) >= OTHERS_MIN &&
+    bool is_shared = suggests_hub(reporter, count_others(check, reporter)) &&
                      !hook_is_silenced(check->hook, reporter_key(reporter));
-    char advice[SILENCE_ADVICE_SIZE] = SILENCE_ADVICE;
+    char advice[SILENCE_ADVICE_SIZE];
 
     reporter->watch->member_max = 0;
+    reporter->watch->alone_s = 0;
     if (is_shared) {
-        write_advice(check, &others, advice);
+        write_advice(check, reporter, &others, advice);
     }
-    raise_silent(check, reporter, OUTAGE_LEADER,
-                 reporter->lacks_schema ? SCHEMA_ADVICE : advice);
+    raise_silent(check, reporter, OUTAGE_LEADER, is_shared ? advice : NULL);
     add_leader(check,
                (struct outage_leader){reporter, check->list.now_s, is_shared,
-                                      others.count > OTHERS_NAMED});
+                                      .has_more = others.count > OTHERS_NAMED});
 }
 
 /* A change during a pause of the recorder is lost, so wait for the next one. */
@@ -356,20 +369,21 @@ static void join_outage(struct outage_check *check, struct reporter *reporter,
     struct silence_watch *watch = reporter->watch;
     int64_t now_s = check->list.now_s;
     /* Otherwise a slow sensor could become due just after the hub's return. */
+    bool is_due = watch->is_due || reporter->entity != NULL;
     bool is_listed =
-        watch->is_due || (leader->is_shared && watch->outlook.is_irregular);
+        is_due || (leader->is_shared && watch->outlook.is_irregular);
     bool is_sent;
 
-    if (reporters_share_device(leader->reporter, reporter) ||
+    if (is_one_device(leader->reporter, reporter) ||
         has_device_sent(check, reporter)) {
         watch->muted_s = now_s;
     }
-    is_sent = watch->is_due &&
+    is_sent = is_due &&
               llabs(now_s - watch->muted_s) > SILENCE_MIN_S + reporter->gap_s;
     if ((reporter->is_silent ? is_sent : is_listed) &&
         !reporter_is_resting(&check->list, reporter)) {
         raise_silent(check, reporter, is_sent ? OUTAGE_MEMBER : OUTAGE_MUTED,
-                     SILENCE_ADVICE);
+                     NULL);
     }
 }
 
@@ -399,12 +413,12 @@ static void check_reporter(struct outage_check *check,
 
 /* ---- checks ------------------------------------------------------------- */
 
-/* If so, the hub is back, and "and more" hides the devices that are not. */
+/* If so, the hub is back, and its message hides the devices that are not. */
 static bool has_member_returned(const struct outage_check *check,
                                 const struct reporter *leader) {
-    uint8_t count = 0;
+    uint16_t count = 0;
 
-    for (size_t i = 0; i < check->stopped.count && count < UINT8_MAX; i++) {
+    for (size_t i = 0; i < check->stopped.count && count < UINT16_MAX; i++) {
         const struct reporter *each = check->stopped.items[i];
 
         if (each->is_silent && stopped_together(leader, each)) {
@@ -418,62 +432,99 @@ static bool has_member_returned(const struct outage_check *check,
 }
 
 static void restore_leader(struct outage_check *check,
-                           const struct reporter *reporter) {
+                           struct reporter *reporter) {
     const struct alert_key key = reporter_key(reporter);
     const struct alert *alert =
         alert_list_find(&check->hook->alerts.list, &key);
+    struct outage_leader leader = {.reporter = reporter};
 
-    if (alert != NULL) {
+    if (alert == NULL) {
+        return;
+    }
+    leader.sent_s = alert->raised_s;
+    if (strstr(alert->text, HUB_TEXT) != NULL) {
+        const char *end = strchr(alert->text, '\0') - strlen(MORE_TEXT);
+        const bool has_shrunk = has_member_returned(check, reporter);
+
         /* A device that has stopped since must not dissolve the group. */
-        bool has_more = strstr(alert->text, MORE_TEXT) != NULL;
-        bool is_shared =
-            strstr(alert->text, HUB_ADVICE) != NULL &&
-            !(has_more && has_member_returned(check, reporter)) &&
-            find_others(check, reporter, reporter->seen_s).count >= OTHERS_MIN;
+        leader.has_more = strcmp(end, MORE_TEXT) == 0;
+        leader.is_left_behind = has_shrunk && reporter->entity != NULL;
+        leader.is_shared =
+            !leader.is_left_behind && !(has_shrunk && leader.has_more) &&
+            suggests_hub(reporter,
+                         find_others(check, reporter, reporter->seen_s).count);
+    }
+    add_leader(check, leader);
+}
 
-        add_leader(check, (struct outage_leader){reporter, alert->raised_s,
-                                                 is_shared, has_more});
+static void list_stopped(struct outage_check *check,
+                         struct silence_pass *pass) {
+    reporters_collect(&check->list, pass->site);
+    for (size_t i = 0; i < check->list.all.count; i++) {
+        struct reporter *each = &check->list.all.items[i];
+
+        if (!has_stopped(each, pass->now_s)) {
+            continue;
+        }
+        if (each->entity != NULL && !each->is_silent &&
+            coverage_is_complete(pass, reporter_key(each), each->seen_s)) {
+            each->kind = REPORTER_RULED;
+        }
+        (void)ARRAY_PUSH(&check->stopped, each);
+        add_sender(check, each);
     }
 }
 
-static bool is_reported(const struct reporter *reporter) {
-    return reporter->is_silent && reporter->watch->role == OUTAGE_LEADER;
-}
+static void check_members(struct outage_check *check) {
+    for (size_t i = 0; i < check->stopped.count; i++) {
+        struct reporter *each = check->stopped.items[i];
 
-static void check_outages(struct outage_watch *watch, struct source_set *set,
-                          int64_t now_s) {
-    struct outage_check check = {
-        .watch = watch, .hook = set->config.hook, .list.now_s = now_s};
-
-    reporters_collect(&check.list, set);
-    watch->reporter_count = check.list.all.count;
-    watch->checked_s = now_s;
-    watch->has_news = false;
-    watch->is_settled = true;
-    for (size_t i = 0; i < check.list.all.count; i++) {
-        if (has_stopped(&check.list.all.items[i], now_s)) {
-            (void)ARRAY_PUSH(&check.stopped, &check.list.all.items[i]);
+        if (!is_reported(each)) {
+            check_reporter(check, each);
+            check->watch->is_settled &=
+                !each->is_silent && !each->watch->is_due;
         }
     }
+}
+
+static void check_outages(struct silence_pass *pass) {
+    struct outage_watch *watch = pass->watch;
+    struct outage_check check = {
+        .watch = watch, .hook = pass->hook, .list.now_s = pass->now_s};
+    size_t known_count;
+
+    list_stopped(&check, pass);
+    watch->reporter_count = check.list.all.count;
+    watch->checked_s = pass->now_s;
+    watch->has_news = false;
+    watch->is_settled = true;
     for (size_t i = 0; i < check.stopped.count; i++) {
-        add_sender(&check, check.stopped.items[i]);
         if (is_reported(check.stopped.items[i])) {
             restore_leader(&check, check.stopped.items[i]);
         }
     }
-    for (size_t i = 0; i < check.stopped.count; i++) {
-        struct reporter *each = check.stopped.items[i];
+    known_count = check.leaders.count;
+    for (size_t i = 0; i < known_count; i++) {
+        const struct outage_leader leader = check.leaders.items[i];
 
-        if (!is_reported(each)) {
-            check_reporter(&check, each);
-            watch->is_settled &= !each->is_silent && !each->watch->is_due;
+        if (leader.is_left_behind &&
+            has_outlasted_group(leader.reporter, pass->now_s)) {
+            lead_outage(&check, leader.reporter);
+        }
+    }
+    check_members(&check);
+    if (check.leaders.count > known_count) { /* for those before their leader */
+        check_members(&check);
+    }
+    for (size_t i = known_count; i < check.leaders.count; i++) {
+        if (check.leaders.items[i].is_shared) { /* notes its size */
+            (void)has_member_returned(&check, check.leaders.items[i].reporter);
         }
     }
     ARRAY_FREE(&check.list.all);
     ARRAY_FREE(&check.stopped);
     ARRAY_FREE(&check.leaders);
-    ARRAY_FREE(&check.senders);
-    name_table_free(&check.identities);
+    device_index_free(&check.senders);
 }
 
 void outage_watch_restore(struct outage_watch *watch, int64_t input_s,
@@ -501,11 +552,11 @@ static void note_site_input(struct outage_watch *watch, int64_t input_s,
     }
 }
 
-void outage_watch_tick(struct outage_watch *watch, struct source_set *set,
-                       int64_t now_s) {
-    int64_t rest_s = (int64_t)(watch->reporter_count / REPORTERS_PER_S);
-    int64_t input_s = 0;
+static void collect_news(struct outage_watch *watch, struct source_set *set,
+                         int64_t now_s) {
+    struct availability *entities = set->config.hook->entities;
 
+    watch->row_s = 0;
     if (watch->change_s > now_s) { /* the clock was set back */
         watch->change_s = 0;
     }
@@ -518,14 +569,37 @@ void outage_watch_tick(struct outage_watch *watch, struct source_set *set,
             stream->cadence.last_s > watch->change_s) {
             watch->change_s = stream->cadence.last_s;
         }
-        if (stream->cadence.last_s > input_s) {
-            input_s = stream->cadence.last_s;
+        if (stream->cadence.last_s > watch->row_s) {
+            watch->row_s = stream->cadence.last_s;
         }
     }
-    note_site_input(watch, input_s, now_s);
+    if (entities != NULL) {
+        watch->has_news |= entities->has_news;
+        entities->has_news = false;
+    }
+    note_site_input(watch, watch->row_s, now_s);
+}
+
+/* Rules go first, because their messages say more and can cover the others. */
+void outage_watch_tick(struct outage_watch *watch, struct silence_site site) {
+    const int64_t rest_s = (int64_t)(watch->reporter_count / REPORTERS_PER_S);
+    const int64_t now_s = wall_clock_s();
+    struct hook *hook = site.set->config.hook;
+    struct silence_pass pass = {watch, site, hook, .now_s = now_s};
+
+    if (hook == NULL) { /* the start has failed */
+        return;
+    }
+    collect_news(watch, site.set, now_s);
+    if (hook->rules != NULL && hook->rules->checked_s != watch->rules_s) {
+        watch->rules_s = hook->rules->checked_s;
+        coverage_report_losses(&pass);
+    }
     if ((watch->has_news || !watch->is_settled || is_hub_quiet(watch, now_s)) &&
         llabs(now_s - watch->checked_s) >=
             rest_s + (watch->has_news ? 0 : RECHECK_S)) {
-        check_outages(watch, set, now_s);
+        check_outages(&pass);
     }
+    coverage_route_incidents(&pass);
+    coverage_free(&pass);
 }
