@@ -45,6 +45,9 @@ class House:
         self.service.accepted.clear()
         return found
 
+    def silence(self, query):
+        assert self.site.request("POST", f"/api/v1/silences?{query}").status == 200
+
     def mark(self, kind, action):
         listing = self.site.request("GET", "/api/v1/alerts?active=yes").json()
         (alert,) = (each for each in listing["alerts"] if each["kind"] == kind)
@@ -141,6 +144,27 @@ def a_hub_is_one_notification(site):
     house.expect("resolved", "")
 
 
+def a_hub_that_fails_during_a_silence_is_one_notification_after_it(site):
+    house = House(site, "warm: m:v > 5 to service")
+    house.live(20, "abcdefg")
+    house.silence("site=yes&for=30m")
+    house.live(29, "g")
+    house.expect("", "")
+    house.live(20, "g")
+    house.expect("incident", "missing missing missing")
+
+
+def a_silenced_stream_does_not_hide_the_rest_of_its_device(site):
+    house = House(site)
+    house.silence("selector=m&for=1d")
+    for minute in range(50):
+        house.live(1, "ab" if minute < 20 else "b")
+        site.write("\n".join(f"other,d={each} v={minute % 7}"
+                             for each in ("ab" if minute < 20 else "b")))
+    posts, _ = house.expect("incident", "")
+    assert posts[0]["stream"] == "other", posts
+
+
 def a_second_stop_is_a_new_incident(site):
     house = House(site)
     identifiers = set()
@@ -169,6 +193,8 @@ CASES = [
     the_limit_of_an_outage_counts_for_each_target,
     a_silenced_rule_covers_nothing,
     a_hub_is_one_notification,
+    a_hub_that_fails_during_a_silence_is_one_notification_after_it,
+    a_silenced_stream_does_not_hide_the_rest_of_its_device,
     a_second_stop_is_a_new_incident,
 ]
 

@@ -568,8 +568,8 @@ bool incident_is_on_device(struct alert_store *store, struct alert_key series) {
 
 /* ---- groups ------------------------------------------------------------- */
 
-static const struct alert *find_by_fault(struct alert_list *list,
-                                         const struct alert_key *fault) {
+const struct alert *incident_of_fault(struct alert_list *list,
+                                      const struct alert_key *fault) {
     struct incident_match match;
 
     begin_match(&match, fault);
@@ -587,7 +587,7 @@ static void set_role(struct incident *incident, enum outage_role role) {
 
 void incident_set_role(struct alert_store *store, struct alert_key fault,
                        enum outage_role role) {
-    const struct alert *found = find_by_fault(&store->list, &fault);
+    const struct alert *found = incident_of_fault(&store->list, &fault);
     const struct alert *cause = alert_list_find(&store->list, &fault);
 
     if (found != NULL && cause != NULL &&
@@ -611,7 +611,7 @@ enum outage_role incident_role(struct alert_list *list,
                                const struct alert *alert) {
     if (alert != NULL && (1u << alert->key.kind & OUTAGE_KINDS) != 0 &&
         alert->end_s == ALERT_ACTIVE) {
-        alert = find_by_fault(list, &alert->key);
+        alert = incident_of_fault(list, &alert->key);
     }
     if (alert == NULL || (alert->incident.kinds & GROUPED) == 0) {
         return OUTAGE_LEADER;

@@ -411,6 +411,9 @@ enum outage_role {
     OUTAGE_MUTED   /* nor are its findings */
 };
 
+/* The incident that includes an active fault, or NULL. */
+const struct alert *incident_of_fault(struct alert_list *list,
+                                      const struct alert_key *fault);
 /* Reports the incident of an active fault again, with the fault's text. */
 void incident_worsen(struct alert_store *store, const struct alert *fault);
 /* Call it after raising `fault`. An incident that was sent stays a leader. */

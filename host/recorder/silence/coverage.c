@@ -181,6 +181,9 @@ static void report_loss(struct silence_pass *pass, struct rule_lack *lack) {
     unsigned in_outage[3] = {0};
     unsigned told;
 
+    if (hook_is_silenced(pass->hook, lack->key)) {
+        wanted &= LISTENERS; /* the end of the silence sends it */
+    }
     if (wanted == 0) {
         return;
     }
@@ -188,8 +191,7 @@ static void report_loss(struct silence_pass *pass, struct rule_lack *lack) {
     count_reports(pass, lack, wanted & ~told, in_outage);
     told |= in_outage[2];
     wanted &= ~told;
-    if (wanted == 0 || is_acknowledged(pass, alert) ||
-        (alert != NULL && hook_is_silenced(pass->hook, lack->key))) {
+    if (wanted == 0 || is_acknowledged(pass, alert)) {
         rule_readings_defer(pass->hook->rules, lack, pass->now_s);
     } else if (rule_readings_admit(pass->hook->rules, lack, pass->now_s)) {
         rule_readings_raise(pass->hook->rules, lack, told | cut_off,

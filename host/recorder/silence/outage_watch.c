@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "notify_queue.h"
 #include "uplink_receiver.h"
 #include "utf8.h"
 #include "wall_clock.h"
@@ -35,12 +36,14 @@ struct outage_leader {
     int64_t sent_s;
     bool is_shared; /* its alert names other devices, which are still down */
     bool has_more;  /* than it could name */
+    bool is_unsent; /* a silence has kept its message back */
     bool is_left_behind; /* others have returned, so it is reported again */
 };
 
 struct outage_check {
     struct outage_watch *watch;
     struct hook *hook;
+    struct notify_queue *queue;
     struct reporter_list list;
     ARRAY(struct reporter *) stopped; /* silent, due or well on the way */
     ARRAY(struct outage_leader) leaders;
@@ -168,6 +171,13 @@ static bool suggests_hub(const struct reporter *reporter, size_t other_count) {
 
 static void add_leader(struct outage_check *check,
                        struct outage_leader leader) {
+    const struct alert_key key = reporter_key(leader.reporter);
+
+    leader.is_unsent =
+        hook_is_silenced(check->hook, key) &&
+        notify_route_audience(
+            check->queue, incident_of_fault(&check->hook->alerts.list, &key)) ==
+            0;
     (void)ARRAY_PUSH(&check->leaders, leader);
     check->watch->is_settled &= !leader.is_shared && !leader.is_left_behind;
 }
@@ -232,6 +242,11 @@ find_leader(struct outage_check *check, const struct reporter *reporter) {
         const struct outage_leader *leader = &check->leaders.items[i];
         const struct reporter *first = leader->reporter;
 
+        /* Silencing one device must not hide the others. */
+        if (leader->is_unsent &&
+            !hook_is_silenced(check->hook, reporter_key(reporter))) {
+            continue;
+        }
         if (is_one_device(first, reporter)
                 ? !has_outlived(reporter, first)
                 : leader->is_shared && stopped_together(first, reporter) &&
@@ -304,9 +319,7 @@ static void raise_silent(struct outage_check *check, struct reporter *reporter,
 static void lead_outage(struct outage_check *check, struct reporter *reporter) {
     const struct other_devices others =
         find_others(check, reporter, reporter->seen_s);
-    /* Silencing one device must not hide the others. */
-    bool is_shared = suggests_hub(reporter, count_others(check, reporter)) &&
-                     !hook_is_silenced(check->hook, reporter_key(reporter));
+    bool is_shared = suggests_hub(reporter, count_others(check, reporter));
     char advice[SILENCE_ADVICE_SIZE];
 
     reporter->watch->member_max = 0;
@@ -489,8 +502,10 @@ static void check_members(struct outage_check *check) {
 
 static void check_outages(struct silence_pass *pass) {
     struct outage_watch *watch = pass->watch;
-    struct outage_check check = {
-        .watch = watch, .hook = pass->hook, .list.now_s = pass->now_s};
+    struct outage_check check = {.watch = watch,
+                                 .hook = pass->hook,
+                                 .queue = pass->site.queue,
+                                 .list.now_s = pass->now_s};
     size_t known_count;
 
     list_stopped(&check, pass);
