@@ -40,7 +40,9 @@ def fill(node):
 
 
 def stored_size(node):
-    return sum(path.stat().st_size for path in node.state.glob("archive/**/*.qres"))
+    """Without the history of alerts, in which the full disk has its own rows."""
+    files = node.state.glob("archive/[!@]*/**/*.qres")
+    return sum(path.stat().st_size for path in files)
 
 
 def noise(key, first, end):
@@ -118,6 +120,23 @@ def waiting_rows_do_not_take_the_reserve(node):
     assert values(node.state, "SELECT v FROM x") == [[i] for i in range(50, 2100)]
 
 
+def past_alerts_wait_for_space(node):
+    server = Influx(node, *QUIET, "--rule", "hot: m:v > 5")
+    write(server, [f"m,id={i} v=9" for i in range(1200)], "db=d")
+    fill(node)
+    server.ask("POST", "/write?db=d", "\n".join(f"m,id={i} v=1" for i in range(1200)))
+
+    def ask(path=""):
+        return server.ask("GET", f"/api/v1/alerts{path}").json()
+
+    node.wait_for(lambda: not ask()["writes"])
+    assert not [each for each in ask("?active=yes")["alerts"] if each["kind"] == "rule"]
+    (node.state / "filler").unlink()
+    text = """SELECT count(id) FROM "@alerts" WHERE kind = 'rule'"""
+    node.wait_for(lambda: values(node.state, text) == [[1200]])
+    server.stop()
+
+
 if __name__ == "__main__":
     if "QRES_TEST_HAS_MOUNTS" not in os.environ:
         with tap.temporary_directory() as probe:
@@ -133,5 +152,6 @@ if __name__ == "__main__":
         a_stopped_recorder_leaves_a_reserve,
         a_missing_reserve_has_a_remedy,
         waiting_rows_do_not_take_the_reserve,
+        past_alerts_wait_for_space,
     ]
     sys.exit(tap.run(CASES, NAMES, fixture=small_disk, parallel=3))

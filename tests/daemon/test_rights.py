@@ -58,6 +58,7 @@ ROUTES = {
     "POST /api/v1/spans": (READ, EVERY),
     "POST /api/v1/names": (READ, EVERY),
     "GET /api/v1/alerts": (READ, EVERY),
+    "GET /api/v1/alerts/history": (READ, EVERY),
     "GET /api/v1/behaviour": (READ, EVERY),
     "GET /api/v1/events": (READ, EVERY),
     "GET /api/stats": (READ, WHOLE),

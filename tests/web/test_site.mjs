@@ -111,7 +111,7 @@ test("after a restart, the export has worst values, gaps and local days", async 
   }, { timezoneId: "Europe/Berlin" });
 });
 
-test("the history knows what it has discarded, also after compaction", async (t) => {
+test("the list knows what it has discarded, also after compaction, and the export has it", async (t) => {
   const busy = new Recorder();
   t.after(() => busy.end());
   const first = NOW / 1000 - 86400;
@@ -126,4 +126,9 @@ test("the history knows what it has discarded, also after compaction", async (t)
   await busy.kill();
   await busy.start(...OPTIONS);
   assert.equal((await busy.ask("/api/v1/alerts")).complete_from_ms, 1000 * (first + 50001));
+  await visit("health", async (page) => {
+    const lines = await exportAlerts(page);
+    assert.equal(lines.filter((line) => line.includes(",old,")).length, 1500);
+    assert.match(lines[1], new RegExp(`Alerts before ${new Date(1000 * (first + 1)).toISOString().slice(0, 16).replace("T", " ")}`));
+  }, { at: busy.address, timezoneId: "UTC" });
 });

@@ -202,6 +202,30 @@ export interface Alerts {
   writes: boolean;
 }
 
+/** A row of the stream of past alerts. It omits the tags and fields that it lacks. */
+export interface PastAlert extends Pick<Incident, "start_ms" | "end_ms" | "text" | "worst" | "other_worst" | "worst_column"> {
+  id: string;
+  kind: string;
+  stream?: string;
+  series?: string;
+  node?: string;
+  rule?: string;
+  no_readings?: string;
+  /** Delimited by tabs. */
+  columns?: string;
+  kinds?: string;
+  is_late?: boolean;
+  acknowledged_ms: number;
+  acknowledged_by: string;
+  silenced_by: string;
+}
+
+export interface AlertHistory {
+  rows: PastAlert[];
+  complete_from_ms: number | null;
+  is_complete: boolean;
+}
+
 export interface Stream {
   name: string;
   columns: number;

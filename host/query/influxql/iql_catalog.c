@@ -316,7 +316,8 @@ static void search_manifests(const struct stream_search *search,
         char text[STREAM_NAME_SIZE];
         struct qres_cell name = {(const uint8_t *)text, 0};
 
-        if (!stream_name_is_stored(stream) || stream_name_is_internal(stream)) {
+        if (!stream_name_is_stored(stream) ||
+            !stream_name_is_ordinary(stream)) {
             continue;
         }
         name.size = stream_name_measurement(stream, text);

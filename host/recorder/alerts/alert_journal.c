@@ -18,7 +18,6 @@
 #include "state_paths.h"
 
 #define JOURNAL_PATH    "%s/alerts/journal"
-#define DISCARDED_NAME  "discarded\t"
 #define COMPACTION_SIZE 131072
 #define PHRASE_MIN      8 /* bytes */
 #define REFERENCE_SIZE  4
@@ -69,39 +68,45 @@ bool alert_journal_line(struct qres_cell file, size_t *at,
     return is_valid;
 }
 
-/* False if the line is of another kind. */
-static bool parse_discarded(const char *line, struct alert_list *list) {
-    int64_t time_s;
-
-    if (strncmp(line, DISCARDED_NAME, strlen(DISCARDED_NAME)) != 0) {
-        return false;
-    }
-    if (scalar_parse_integer(line + strlen(DISCARDED_NAME), list->discarded_s,
-                             ALERT_TIME_MAX_S, &time_s)) {
-        list->discarded_s = time_s;
-    }
-    return true;
-}
-
-bool alert_journal_read(const char *state, struct alert_list *list) {
-    struct qres_buffer file = {0};
-    int result = state_file_read(STATE_PATH(JOURNAL_PATH, state), &file,
-                                 &(struct fault){0});
+static void replay_journal(struct qres_cell file, struct alert_list *list) {
     struct excursion_record excursions = {0};
+    struct name_table dropped = {0};
 
     for (size_t at = 0; at < file.size;) {
         char line[ALERT_RECORD_SIZE];
         struct alert alert;
+        const char *rest;
+        int64_t time_s;
 
-        if (alert_journal_line(qres_buffer_view(&file), &at, line) &&
-            !parse_discarded(line, list) &&
-            !excursions_parse(line, &excursions) && alert_parse(line, &alert)) {
+        if (!alert_journal_line(file, &at, line)) {
+            continue;
+        }
+        if ((rest = alert_line_rest(line, JOURNAL_DROPPED)) != NULL) {
+            (void)name_table_add(&dropped, qres_cell_of(rest));
+        } else if ((rest = alert_line_rest(line, JOURNAL_DISCARDED)) != NULL) {
+            if (scalar_parse_integer(rest, list->discarded_s, ALERT_TIME_MAX_S,
+                                     &time_s)) {
+                list->discarded_s = time_s;
+            }
+        } else if (!excursions_parse(line, &excursions) &&
+                   alert_parse(line, &alert)) {
+            alert_list_drop(list, &dropped, false);
+            name_table_free(&dropped);
             excursions_attach(&excursions, &alert);
             (void)alert_list_put(list, &alert);
         }
     }
+    alert_list_drop(list, &dropped, false);
+    name_table_free(&dropped);
+}
+
+void alert_journal_read(const char *state, struct alert_list *list) {
+    struct qres_buffer file = {0};
+
+    (void)state_file_read(STATE_PATH(JOURNAL_PATH, state), &file,
+                          &(struct fault){0});
+    replay_journal(qres_buffer_view(&file), list);
     qres_buffer_free(&file);
-    return result == QRES_OK;
 }
 
 void alert_journal_free(struct alert_journal *journal) {
@@ -168,37 +173,36 @@ static void write_record(void *context, struct alert *alert) {
 }
 
 /* Starts from the file, which may also have the records of other recorders. */
-static void compact(struct alert_journal *journal, const char *state,
-                    const char *path) {
+static void compact(struct alert_journal *journal, const char *path,
+                    struct qres_cell file, const char *stored_line) {
     struct alert_list list = {0};
     struct rewrite rewrite = {.journal = journal};
     struct stat status;
 
-    journal->compacted_size = journal->size; /* delays a retry */
-    if (alert_journal_read(state, &list)) {
-        alert_journal_free(journal);
-        journal->inode = journal->size = 0;
-        alert_list_visit_past(&list, write_record, &rewrite);
-        alert_list_visit_active(&list, write_record, &rewrite);
-        if (rewrite.result == QRES_OK && list.discarded_s != 0) {
-            rewrite.result =
-                state_file_print(&rewrite.bytes, DISCARDED_NAME "%" PRId64 "\n",
-                                 list.discarded_s);
-        }
-        if (rewrite.result == QRES_OK &&
-            state_file_write(path, 0, qres_buffer_view(&rewrite.bytes),
-                             &(struct fault){0}) == QRES_OK &&
-            stat(path, &status) == 0) {
-            journal->inode = status.st_ino;
-            journal->size = journal->compacted_size = rewrite.bytes.size;
-        }
+    replay_journal(file, &list);
+    alert_journal_free(journal);
+    journal->inode = journal->size = 0;
+    alert_list_visit_past(&list, write_record, &rewrite);
+    alert_list_visit_active(&list, write_record, &rewrite);
+    if (rewrite.result == QRES_OK && list.discarded_s != 0) {
+        rewrite.result =
+            state_file_print(&rewrite.bytes, JOURNAL_DISCARDED "%" PRId64 "\n",
+                             list.discarded_s);
+    }
+    if (rewrite.result == QRES_OK &&
+        state_file_print(&rewrite.bytes, "%s", stored_line) == QRES_OK &&
+        state_file_write(path, 0, qres_buffer_view(&rewrite.bytes),
+                         &(struct fault){0}) == QRES_OK &&
+        stat(path, &status) == 0) {
+        journal->inode = status.st_ino;
+        journal->size = journal->compacted_size = rewrite.bytes.size;
     }
     qres_buffer_free(&rewrite.bytes);
     alert_list_free(&list);
 }
 
 static bool append_locked(struct alert_journal *journal, const char *state,
-                          int directory, const struct qres_buffer *records,
+                          int directory, struct qres_cell records,
                           bool needs_sync) {
     const char *path = STATE_PATH(JOURNAL_PATH, state);
     int file = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0666);
@@ -207,7 +211,7 @@ static bool append_locked(struct alert_journal *journal, const char *state,
     /* The line feed ends a record that a crash has truncated. */
     bool is_written =
         is_open && qres_buffer_put(&bytes, "\n", 1) == QRES_OK &&
-        encode_records(journal, qres_buffer_view(records), &bytes) == QRES_OK &&
+        encode_records(journal, records, &bytes) == QRES_OK &&
         write(file, bytes.data, bytes.size) == (ssize_t)bytes.size &&
         (!needs_sync ||
          (platform_sync_data(file) == 0 && platform_sync(directory) == 0));
@@ -223,28 +227,74 @@ static bool append_locked(struct alert_journal *journal, const char *state,
     qres_buffer_free(&bytes);
     if (!is_written) {
         alert_journal_free(journal);
-    } else if (journal->size > COMPACTION_SIZE + 2 * journal->compacted_size) {
-        compact(journal, state, path);
     }
     return is_written;
+}
+
+/* The descriptor of the directory, or -1. */
+static int lock_journal(const char *state) {
+    int directory = open(STATE_PATH("%s/alerts", state), O_RDONLY | O_CLOEXEC);
+
+    if (directory >= 0) {
+        (void)flock(directory, LOCK_EX); /* some file systems have no locks */
+    }
+    return directory;
 }
 
 bool alert_journal_append(struct alert_journal *journal, const char *state,
                           const struct qres_buffer *records, bool needs_sync) {
     char *path = STATE_PATH("%s/alerts", state);
-    struct fault fault = {0};
     int directory = -1;
     bool is_written;
 
     if (access(path, F_OK) == 0 ||
-        archive_make_folder(path, &fault) == QRES_OK) {
-        directory = open(path, O_RDONLY | O_CLOEXEC);
+        archive_make_folder(path, &(struct fault){0}) == QRES_OK) {
+        directory = lock_journal(state);
     }
     if (directory < 0) {
         return false;
     }
-    (void)flock(directory, LOCK_EX); /* some file systems have no locks */
-    is_written = append_locked(journal, state, directory, records, needs_sync);
+    is_written = append_locked(journal, state, directory,
+                               qres_buffer_view(records), needs_sync);
     (void)close(directory);
     return is_written;
+}
+
+bool alert_journal_is_large(const struct alert_journal *journal) {
+    return journal->size > COMPACTION_SIZE + 2 * journal->compacted_size;
+}
+
+struct history_result alert_journal_store(struct alert_journal *journal,
+                                          const char *state) {
+    const char *path = STATE_PATH(JOURNAL_PATH, state);
+    bool is_large = journal != NULL && alert_journal_is_large(journal);
+    int directory = lock_journal(state);
+    struct history_result result = {0};
+    struct alert_journal own = {0};
+    struct qres_buffer file = {0};
+    char line[sizeof JOURNAL_STORED + 24];
+
+    if (directory < 0) {
+        return result;
+    }
+    if (is_large) {
+        journal->compacted_size = journal->size; /* delays a retry */
+    }
+    if (state_file_read(path, &file, &result.fault) == QRES_OK &&
+        alert_history_store(state, qres_buffer_view(&file), &result) ==
+            QRES_OK) {
+        (void)snprintf(line, sizeof line, JOURNAL_STORED "%" PRId64 "\n",
+                       result.lost_s);
+        if (result.has_stored) {
+            (void)append_locked(journal != NULL ? journal : &own, state,
+                                directory, qres_cell_of(line), false);
+        }
+        if (is_large) {
+            compact(journal, path, qres_buffer_view(&file), line);
+        }
+    }
+    (void)close(directory);
+    alert_journal_free(&own);
+    qres_buffer_free(&file);
+    return result;
 }

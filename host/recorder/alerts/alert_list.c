@@ -329,6 +329,13 @@ struct qres_cell alert_rule_name(const struct alert *alert) {
         alert->key.kind == ALERT_RULE ? strcspn(alert->text, ":") : 0};
 }
 
+struct qres_cell alert_worst_text(const struct alert *alert) {
+    const char *words = strstr(alert->text, RULE_WORST_WORDS);
+
+    words = words != NULL ? words + strlen(RULE_WORST_WORDS) : "";
+    return (struct qres_cell){(const uint8_t *)words, strcspn(words, " ")};
+}
+
 static struct alert_queue *find_queue(struct alert_list *list,
                                       enum alert_kind kind) {
     if (kind == ALERT_INCIDENT || kind == ALERT_RULE) {
@@ -418,6 +425,8 @@ bool alert_list_put(struct alert_list *list, const struct alert *alert) {
         *link = copy;
         list->active_count++;
         list->incident_count += is_incident;
+    } else if (copy->is_dropped) {
+        free(copy);
     } else {
         enqueue(list, copy);
     }
@@ -484,6 +493,59 @@ void alert_list_visit_key(struct alert_list *list, const struct alert_key *key,
         if (queue->items[i].hash == hash &&
             has_key(queue->items[i].alert, key)) {
             visit(context, queue->items[i].alert);
+        }
+    }
+}
+
+const char *alert_drop_name(const char *stream, const char *device,
+                            char out[2 * ALERT_TEXT_SIZE]) {
+    size_t size = 0;
+
+    for (size_t at = 0; stored_byte(stream, at) != 0; at++) {
+        out[size++] = (char)stored_byte(stream, at);
+    }
+    if (device != NULL) {
+        out[size++] = '\t';
+        for (size_t at = 0; stored_byte(device, at) != 0; at++) {
+            out[size++] = (char)stored_byte(device, at);
+        }
+    }
+    out[size] = '\0';
+    return out;
+}
+
+bool alert_is_dropped(const struct name_table *names, const char *stream,
+                      const char *series) {
+    char name[2 * ALERT_TEXT_SIZE];
+
+    (void)alert_drop_name(stream, incident_find_device(series), name);
+    return name_table_find(names, qres_cell_of(name)) != NAME_NONE ||
+           name_table_find(names, qres_cell_of(stream)) != NAME_NONE;
+}
+
+static void flag_dropped(void *context, struct alert *alert) {
+    const struct name_table *const *names = context;
+
+    alert->is_dropped |=
+        alert_is_of_rows(&alert->key) &&
+        alert_is_dropped(*names, alert->key.stream, alert->key.series);
+}
+
+void alert_list_drop(struct alert_list *list, const struct name_table *names,
+                     bool flags_active) {
+    if (names->count == 0) {
+        return;
+    }
+    if (flags_active) {
+        alert_list_visit_active(list, flag_dropped, &names);
+    }
+    alert_list_visit_past(list, flag_dropped, &names);
+    for (struct alert_queue *queue = list->past;
+         queue <= &list->past[RULE_QUEUE]; queue++) {
+        for (size_t i = queue->count; i-- > 0;) {
+            if (queue->items[i].alert->is_dropped) {
+                remove_past(queue, i);
+            }
         }
     }
 }

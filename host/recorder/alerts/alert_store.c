@@ -5,9 +5,13 @@
  */
 #include "recorder_alerts_private.h"
 
+#include <inttypes.h>
+#include <limits.h>
 #include <string.h>
 
+#include "series_store.h"
 #include "state_file.h"
+#include "state_paths.h"
 #include "wall_clock.h"
 
 #define DAY_S        INT64_C(86400)
@@ -15,13 +19,65 @@
 #define ENDINGS_MAX  4 /* silences at once; each may run the `exec` program */
 #define PENDING_MAX  ((size_t)32 << 20) /* bytes, while the disk fails */
 
+/* Each write of the history adds a file, so only a burst of them is prompt. */
+#define HISTORY_COST_TICKS  60
+#define HISTORY_DEBT_MAX    (30 * HISTORY_COST_TICKS)
+#define HISTORY_RETRY_TICKS 5
+#define HISTORY_WEAK_TICKS  600 /* for anomalies and storms */
+#define HISTORY_NOT_DUE     UINT_MAX
+
+static void plan_history(struct alert_store *store, unsigned delay_ticks) {
+    if (store->ticks + delay_ticks < store->history_due) {
+        store->history_due = store->ticks + delay_ticks;
+    }
+}
+
+static void queue_drop(struct alert_store *store, struct name_table *names,
+                       const char *stream, const char *device) {
+    char name[2 * ALERT_TEXT_SIZE];
+
+    (void)alert_drop_name(stream, device, name);
+    if (name_table_add(names, qres_cell_of(name)) == NAME_NONE ||
+        state_file_print(&store->pending, JOURNAL_DROPPED "%s\n", name) !=
+            QRES_OK) {
+        store->dropped_count++;
+    }
+    store->pending_needs_sync = true;
+    plan_history(store, 0);
+}
+
+void alert_store_drop(struct alert_store *store, const char *stream,
+                      const struct name_table *devices) {
+    struct name_table names = {0};
+
+    if (store->list.active == NULL &&
+        !series_store_exists(store->state, ALERT_STREAM)) {
+        return; /* there has never been an alert */
+    }
+    if (devices->count == 0) {
+        queue_drop(store, &names, stream, NULL);
+    }
+    for (uint32_t i = 0; i < devices->count; i++) {
+        queue_drop(store, &names, stream,
+                   (const char *)name_table_at(devices, i).text);
+    }
+    alert_list_drop(&store->list, &names, true);
+    name_table_free(&names);
+}
+
 void alert_store_put(struct alert_store *store, const struct alert *alert) {
     char line[2 * ALERT_RECORD_SIZE];
     size_t size = excursions_format(alert, line);
     struct alert saved = *alert;
     enum alert_kind kind = alert->key.kind; /* the list may free `alert` */
+    char dropped[2 * ALERT_TEXT_SIZE] = "";
 
     size += alert_format(alert, line + size);
+    if (alert->is_dropped && alert->end_s != ALERT_ACTIVE) {
+        /* An incident ends a moment after the drop of its device. */
+        (void)alert_drop_name(alert->key.stream,
+                              incident_find_device(alert->key.series), dropped);
+    }
     if (kind == ALERT_INCIDENT) {
         saved.incident.saved_s = wall_clock_s();
         saved.incident.is_unsaved = false;
@@ -32,6 +88,15 @@ void alert_store_put(struct alert_store *store, const struct alert *alert) {
         store->dropped_count++;
     }
     store->pending_needs_sync |= alert_is_fault(kind);
+    if (saved.end_s != ALERT_ACTIVE) {
+        plan_history(store, kind == ALERT_ANOMALY || kind == ALERT_STORM
+                                ? HISTORY_WEAK_TICKS
+                                : 0);
+    }
+    if (dropped[0] != '\0') {
+        (void)state_file_print(&store->pending, JOURNAL_DROPPED "%s\n",
+                               dropped);
+    }
 }
 
 /* The monitor weighs the findings of single rows itself. */
@@ -284,7 +349,7 @@ void alert_store_open(struct alert_store *store, const char *state) {
     store->began_s = find_first_run_s(state);
     store->incident_version = 1;
     (void)alert_marks_read(&store->marks, state, &ignored);
-    (void)alert_journal_read(state, &store->list);
+    alert_journal_read(state, &store->list);
     alert_list_visit_active(&store->list, adopt_fault, store);
 }
 
@@ -307,6 +372,11 @@ static void on_work(uv_work_t *work) {
     if (store->saving != NULL) {
         alert_marks_save(store->state, store->saving);
     }
+    store->is_storing |= alert_journal_is_large(&store->journal);
+    if (store->is_storing && store->is_written) {
+        store->stored =
+            alert_journal_store(&store->journal, store->state).fault;
+    }
 }
 
 static void on_done(uv_work_t *work, int status) {
@@ -316,6 +386,14 @@ static void on_done(uv_work_t *work, int status) {
     store->is_failing = status != 0 || !store->is_written;
     if (!store->is_failing) {
         qres_buffer_free(&store->writing);
+    }
+    if (store->is_storing) {
+        store->history_fault = store->stored;
+        if (store->is_failing || store->stored.result != QRES_OK) {
+            plan_history(store, HISTORY_RETRY_TICKS);
+        } else {
+            store->history_debt += HISTORY_COST_TICKS;
+        }
     }
     if (store->saving != NULL) {
         finish_change(store);
@@ -328,14 +406,32 @@ static void on_done(uv_work_t *work, int status) {
 void alert_store_tick(struct alert_store *store, uv_loop_t *loop) {
     if (++store->ticks % EXPIRY_TICKS == 0) {
         alert_list_visit_active(&store->list, end_expired, store);
+    }
+    /* The history still needs the marks of alerts that have left the list. */
+    if (store->ticks % EXPIRY_TICKS == 0 && store->history_due > store->ticks &&
+        store->history_fault.result == QRES_OK && !store->is_failing) {
         sweep_marks(store);
     }
+    store->history_debt -= store->history_debt != 0;
     end_silences(store);
     alert_store_flush(store, loop);
 }
 
+/* Makes the history store the alert of a changed mark again. */
+static void note_marked(struct alert_store *store,
+                        const struct mark_change *change) {
+    if (change->line[0] != '\0' &&
+        (change->added.alert != NULL || change->removed.count != 0)) {
+        (void)state_file_print(
+            &store->writing, JOURNAL_MARKED "%016" PRIx64 "\n",
+            change->added.alert != NULL ? alert_id(change->added.alert)
+                                        : change->removed.items[0]);
+        plan_history(store, 0);
+    }
+}
+
 void alert_store_flush(struct alert_store *store, uv_loop_t *loop) {
-    if (store->is_busy) {
+    if (store->is_busy || store->state == NULL) {
         return;
     }
     if (store->writing.size == 0) {
@@ -347,9 +443,17 @@ void alert_store_flush(struct alert_store *store, uv_loop_t *loop) {
     store->saving = store->changes;
     if (store->saving != NULL) {
         store->changes = store->saving->next;
+        note_marked(store, store->saving);
+    }
+    store->is_storing = store->history_due <= store->ticks &&
+                        store->history_debt < HISTORY_DEBT_MAX &&
+                        store->pending.size == 0;
+    if (store->is_storing) {
+        store->history_due = HISTORY_NOT_DUE;
     }
     store->work.data = store;
-    store->is_busy = (store->writing.size != 0 || store->saving != NULL) &&
+    store->is_busy = (store->writing.size != 0 || store->saving != NULL ||
+                      store->is_storing) &&
                      uv_queue_work(loop, &store->work, on_work, on_done) == 0;
 }
 
@@ -377,6 +481,9 @@ void alert_store_close(struct alert_store *store) {
         store->changes = change->next;
         alert_marks_save(store->state, change);
         mark_change_free(change);
+    }
+    if (store->state != NULL && store->history_due != HISTORY_NOT_DUE) {
+        (void)alert_journal_store(&store->journal, store->state);
     }
     alert_marks_free(&store->marks);
     alert_journal_free(&store->journal);

@@ -818,6 +818,9 @@ static bool is_over(const struct incident_tick *tick,
                     const struct alert *alert) {
     const struct incident *incident = &alert->incident;
 
+    if (alert->is_dropped) {
+        return true;
+    }
     if (incident->faults[0] != '\0') {
         return false;
     }

@@ -108,6 +108,7 @@ struct alert {
     const char *text;
     struct incident incident; /* zeroed for the other kinds */
     bool is_confirmed;        /* since the last alert_store_end_check() */
+    bool is_dropped;          /* with its series, so it leaves no history */
     struct alert *next;
 };
 
@@ -154,6 +155,8 @@ uint64_t alert_key_id(const struct alert_key *key);
 uint64_t alert_id(const struct alert *alert);
 /* Empty unless it is the alert of a rule. */
 struct qres_cell alert_rule_name(const struct alert *alert);
+/* The worst value that the text of a rule's alert gives; or empty. */
+struct qres_cell alert_worst_text(const struct alert *alert);
 /* One allocation holds the copy and its strings. NULL without memory. */
 struct alert *alert_copy(const struct alert *alert);
 
@@ -166,6 +169,8 @@ bool alert_parse(char *line, struct alert *alert);
 
 /* A rule's past alert with this in its text replaces the one with its start. */
 #define ALERT_CORRECTED_WORDS "; corrected by late rows"
+/* Precedes the worst value at the end of the text of a past alert. */
+#define RULE_WORST_WORDS ", worst value "
 
 /* The active alert, or NULL. */
 struct alert *alert_list_find(struct alert_list *list,
@@ -202,6 +207,25 @@ struct alert_journal {
     uint64_t size; /* after this writer's last change */
     uint64_t compacted_size;
 };
+
+struct history_result {
+    int64_t lost_s;  /* alerts that ended up to then were never stored; or 0 */
+    bool has_stored; /* the stream has changed */
+    struct fault fault;
+};
+
+/*
+ * Brings the stream ALERT_STREAM up to date with the file, and then compacts
+ * the file if that is due and `journal` is not NULL. Blocks.
+ */
+struct history_result alert_journal_store(struct alert_journal *journal,
+                                          const char *state);
+
+/* ==== Alert history (alert_history.c) ===================================== */
+
+/* Copies a tag of a row of ALERT_STREAM. A missing one is empty. */
+void alert_row_tag(struct qres_cell key, const char *name,
+                   char out[ALERT_TEXT_SIZE]);
 
 /* ==== Alert marks (alert_marks.c) ========================================= */
 
@@ -303,6 +327,12 @@ struct alert_store {
     unsigned ticks;
     uv_work_t work;
 
+    unsigned history_due;       /* the tick at which to store the past alerts */
+    unsigned history_debt;      /* ticks that pay for recent writes of them */
+    bool is_storing;            /* the worker does that now */
+    struct fault stored;        /* its result */
+    struct fault history_fault; /* that of the last attempt */
+
     struct alert_marks marks;
     struct mark_change *changes; /* that are not durable yet, oldest first */
     struct mark_change *saving;  /* the worker's; or NULL */
@@ -336,6 +366,13 @@ void alert_store_end(struct alert_store *store, struct alert_key key,
                      int64_t end_s);
 /* Ends the faults of a stream that this hourly check has not raised again. */
 void alert_store_end_check(struct alert_store *store, const char *stream);
+
+/*
+ * Discards the past alerts of a dropped stream, or of its `devices` unless
+ * there are none. End the active ones first.
+ */
+void alert_store_drop(struct alert_store *store, const char *stream,
+                      const struct name_table *devices);
 
 /* Queues a change, which takes effect when it is durable. */
 void alert_store_change(struct alert_store *store, struct mark_change *change);

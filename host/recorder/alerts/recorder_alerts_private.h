@@ -17,22 +17,55 @@
 bool alert_list_put(struct alert_list *list, const struct alert *alert);
 bool alert_is_correction(const struct alert *alert);
 
+/* Whether it is about the rows of its stream, not the recorder or a swarm. */
+static inline bool alert_is_of_rows(const struct alert_key *key) {
+    return key->kind == ALERT_RULE ||
+           (key->node == 0 && !alert_is_failure(key->kind));
+}
+/* STREAM, or with a device STREAM, a tab and DEVICE. Returns `out`. */
+const char *alert_drop_name(const char *stream, const char *device,
+                            char out[2 * ALERT_TEXT_SIZE]);
+/* Whether those names include the stream, or the device of the series. */
+bool alert_is_dropped(const struct name_table *names, const char *stream,
+                      const char *series);
+/* Removes the past alerts of those, and can flag the active ones. */
+void alert_list_drop(struct alert_list *list, const struct name_table *names,
+                     bool flags_active);
+
 /* Like `discarded_s`, but also for a journal that does not record it. */
 int64_t alert_list_discarded_s(const struct alert_list *list);
 void alert_list_free(struct alert_list *list);
 
 /* ==== Alert journal (alert_journal.c) ===================================== */
 
+/* The starts of the lines that are not records. */
+#define JOURNAL_DISCARDED "discarded\t"
+#define JOURNAL_DROPPED   "dropped\t"
+#define JOURNAL_MARKED    "marked\t"
+#define JOURNAL_STORED    "stored\t"
+
+/* What follows `start`, or NULL if the line does not begin with it. */
+static inline const char *alert_line_rest(const char *line, const char *start) {
+    return strncmp(line, start, strlen(start)) == 0 ? line + strlen(start)
+                                                    : NULL;
+}
 /* Expands the line at `*at`, and moves past it. False if it is invalid. */
 bool alert_journal_line(struct qres_cell file, size_t *at,
                         char line[ALERT_RECORD_SIZE]);
-/* Adds the valid records to `list`. False if the file could not be read. */
-bool alert_journal_read(const char *state, struct alert_list *list);
-/* Appends records, and compacts the file if due. Blocks. False on failure. */
+/* Adds the valid records to `list`. */
+void alert_journal_read(const char *state, struct alert_list *list);
+/* Appends records. Blocks. False on failure. */
 bool alert_journal_append(struct alert_journal *journal, const char *state,
                           const struct qres_buffer *records, bool needs_sync);
+bool alert_journal_is_large(const struct alert_journal *journal);
 /* Forgets the phrases. The journal stays usable. */
 void alert_journal_free(struct alert_journal *journal);
+
+/* ==== Alert history (alert_history.c) ===================================== */
+
+/* Stores what follows the last `stored` line. `result` must be zeroed. */
+int alert_history_store(const char *state, struct qres_cell file,
+                        struct history_result *result);
 
 /* ==== Alert marks (alert_marks.c) ========================================= */
 

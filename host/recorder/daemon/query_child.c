@@ -336,6 +336,9 @@ int stream_query_print(char **words) {
     if (strcmp(words[1], "spans") == 0) {
         return span_query_print(words[0], words[2], words[3], words[4], stdout);
     }
+    if (strcmp(words[1], "history") == 0) {
+        return history_query_print(words, stdout);
+    }
     refusal = strcmp(words[1], "samples") == 0  ? answer_samples(&answer, words)
               : strcmp(words[1], "checks") == 0 ? answer_checks(&answer, words)
               : strcmp(words[1], "forecast") == 0

@@ -278,6 +278,7 @@ struct self_check {
     int64_t due_s;
     int64_t rules_due_s;
     uint64_t dropped_alerts;
+    int history_result; /* the last one that was logged */
     struct secret_watch secrets;
     bool was_disk_low;
     bool is_open;

@@ -416,6 +416,10 @@ web_page web_behaviour;
 
 /* web_alerts.c */
 web_page web_alerts;
+web_page web_alert_history;
+/* The name under which the stream of an alert is listed. */
+const char *web_show_stream(const char *state, const char *stream,
+                            char shown[STREAM_NAME_SIZE]);
 void web_write_rule_metrics(const struct web *web, FILE *out);
 void web_write_mark_metrics(const struct web *web, FILE *out);
 
@@ -484,6 +488,9 @@ web_page web_spans;
 /* span_child.c: stream_query_print() for STATE spans TIMEOUT SCOPE BODY. */
 int span_query_print(const char *state, const char *timeout_s,
                      const char *scope, char *body, FILE *out);
+
+/* history_child.c: the same for STATE history SCOPE STREAM FROM_MS TO_MS. */
+int history_query_print(char **words, FILE *out);
 
 /* web_influx.c */
 web_page web_influx_ping;

@@ -212,6 +212,15 @@ void self_check_tick(struct recorder *recorder, bool is_over) {
                           "wait in memory; free space on the disk");
         check->dropped_alerts = hook->alerts.dropped_count;
     }
+    if (check->history_result != hook->alerts.history_fault.result) {
+        check->history_result = hook->alerts.history_fault.result;
+        if (check->history_result != QRES_OK &&
+            check->history_result != QRES_E_STATE) { /* only a lock */
+            news("cannot add past alerts to " ALERT_STREAM ": %s; the journal "
+                 "keeps them, will retry",
+                 hook->alerts.history_fault.reason);
+        }
+    }
     secret_watch_tick(&check->secrets, &recorder->settings, hook);
     if (check->run_s >= check->rules_due_s) {
         check->rules_due_s = check->run_s + RULE_INTERVAL_S;

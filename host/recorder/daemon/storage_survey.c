@@ -268,7 +268,7 @@ static void survey_stream(struct disk_survey *survey, const char *stream) {
                            ? survey_segment(survey, &catalog.segments, file)
                            : survey_day_file(survey, file);
 
-        if (count > 0 && !stream_name_is_internal(stream)) {
+        if (count > 0 && stream_name_is_ordinary(stream)) {
             survey->figures.raw_size += count * RAW_VALUE_SIZE;
             survey->figures.compressed_size += (double)file->extent.size;
         }

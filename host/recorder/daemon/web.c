@@ -71,6 +71,8 @@ static const struct route {
     {HTTP_POST, "/api/v1/notifications/test", RIGHT_FULL,
      .page = web_test_notifications, .kind = HTTP_WRITE},
     {HTTP_GET, "/api/v1/alerts", SCOPED(READ), .page = web_alerts},
+    {HTTP_GET, "/api/v1/alerts/history", SCOPED(READ),
+     .page = web_alert_history},
     {HTTP_POST, "/api/v1/alerts/{id}/acknowledge", SCOPED(OPERATE),
      .page = web_acknowledge, .kind = HTTP_WRITE},
     {HTTP_POST, "/api/v1/alerts/{id}/unacknowledge", SCOPED(OPERATE),

@@ -54,8 +54,8 @@ static bool parse_parameter(struct alert_query *query, const char *word) {
     return query->is_active_only;
 }
 
-static const char *show_stream(const char *state, const char *stream,
-                               char shown[STREAM_NAME_SIZE]) {
+const char *web_show_stream(const char *state, const char *stream,
+                            char shown[STREAM_NAME_SIZE]) {
     if (strlen(stream) <= STREAM_NAME_MAX && stream_name_is_stored(stream)) {
         stream_name_list(state, stream, shown);
         return shown;
@@ -126,7 +126,8 @@ static void write_key(struct alert_query *query, const struct alert *alert,
         json_bytes(json, "rule", alert->text, alert_rule_name(alert).size);
         json_bool(json, "no_readings", key->node == 0);
     }
-    json_text(json, "stream", show_stream(query->state, key->stream, shown));
+    json_text(json, "stream",
+              web_show_stream(query->state, key->stream, shown));
     json_text(json, is_device ? "device" : "series",
               key->series[0] != '\0' ? key->series : NULL);
     json_count_or_null(json, "node", has_node(key), key->node);
@@ -169,15 +170,12 @@ static void write_marks(struct alert_query *query, const struct alert *alert) {
 
 /* The journal has that of a past alert in the text, before any unit. */
 static void write_worst(struct alert_query *query, const struct alert *alert) {
-    const char *words = strstr(alert->text, RULE_WORST_WORDS);
+    struct qres_cell value = alert_worst_text(alert);
     struct json *json = &query->json;
     char number[RULE_VALUE_SIZE];
-    struct qres_cell value = qres_cell_of("");
 
-    if (words != NULL) {
-        words += strlen(RULE_WORST_WORDS);
-        value = (struct qres_cell){(const uint8_t *)words, strcspn(words, " ")};
-        json_bytes(json, "worst_value", words, value.size);
+    if (value.size != 0) {
+        json_bytes(json, "worst_value", value.text, value.size);
     } else {
         json_null(json, "worst_value");
     }
@@ -293,7 +291,8 @@ static void write_check(struct alert_query *query, struct rule_subject subject,
     const char *value = rule_value_text(&series->value, number);
 
     json_open(json, NULL, '{');
-    json_text(json, "stream", show_stream(query->state, subject.stream, shown));
+    json_text(json, "stream",
+              web_show_stream(query->state, subject.stream, shown));
     json_text(json, "series", subject.series);
     json_text(json, "state", is_lost ? "no_readings" : phases[series->phase]);
     json_text(json, "value", value[0] != '\0' ? value : NULL);
@@ -393,26 +392,62 @@ static void write_rules(struct alert_query *query, const struct rule_set *set) {
     json_close(json, ']');
 }
 
+static bool parse_alert_query(struct alert_query *query) {
+    const struct web_call *call = query->call;
+
+    query->state = call->web->config.status->state;
+    query->from_ms = INT64_MIN;
+    query->to_ms = INT64_MAX;
+    for (unsigned i = 0; i < call->request->word_count; i++) {
+        if (!parse_parameter(query, call->request->words[i])) {
+            http_refuse(call->exchange, 400, "query",
+                        "invalid query parameter: expected stream=NAME, "
+                        "active=yes, or from=MS or to=MS in Unix milliseconds");
+            return false;
+        }
+    }
+    return true;
+}
+
+void web_alert_history(const struct web_call *call) {
+    struct alert_query query = {.call = call};
+    char from[24];
+    char to[24];
+    const char *words[] = {STREAM_QUERY_OPTION,
+                           call->web->config.status->state,
+                           "history",
+                           call->caller->token.scope,
+                           query.stream,
+                           from,
+                           to,
+                           NULL};
+
+    if (!parse_alert_query(&query)) {
+        return;
+    }
+    if (query.is_active_only) {
+        http_refuse(call->exchange, 400, "query",
+                    "the history has no active alerts; use /api/v1/alerts");
+        return;
+    }
+    (void)snprintf(from, sizeof from, "%" PRId64, query.from_ms);
+    (void)snprintf(to, sizeof to, "%" PRId64, query.to_ms);
+    web_run_child(call->web, call->request,
+                  &(struct web_child){words, HTTP_JSON, 0}, call->exchange);
+}
+
 void web_alerts(const struct web_call *call) {
     struct alert_store *store = &call->web->config.hook->alerts;
     struct alert_query query = {.call = call,
-                                .state = call->web->config.status->state,
                                 .list = &store->list,
                                 .marks = &store->marks,
-                                .rules = call->web->config.hook->rules,
-                                .from_ms = INT64_MIN,
-                                .to_ms = INT64_MAX};
+                                .rules = call->web->config.hook->rules};
     struct json *json = &query.json;
     char *text = NULL;
     size_t size = 0;
 
-    for (unsigned i = 0; i < call->request->word_count; i++) {
-        if (!parse_parameter(&query, call->request->words[i])) {
-            http_refuse(call->exchange, 400, "query",
-                        "invalid query parameter: expected stream=NAME, "
-                        "active=yes, or from=MS or to=MS in Unix milliseconds");
-            return;
-        }
+    if (!parse_alert_query(&query)) {
+        return;
     }
     json->to = open_memstream(&text, &size);
     if (json->to != NULL) {
@@ -472,7 +507,7 @@ static void put_incident_metric(void *context, struct alert *alert) {
         ++metrics->count > ALERT_METRICS_MAX) {
         return;
     }
-    labels[0].text = show_stream(metrics->state, alert->key.stream, shown);
+    labels[0].text = web_show_stream(metrics->state, alert->key.stream, shown);
     if (alert->key.node != 0) {
         (void)snprintf(node, sizeof node, "%" PRIu64, alert->key.node);
     }
@@ -510,8 +545,8 @@ static void put_firing_series(const struct web *web,
             char shown[STREAM_NAME_SIZE];
             const struct metric_label labels[] = {
                 make_label("rule", subject.rule),
-                make_label("stream", show_stream(web->config.status->state,
-                                                 subject.stream, shown)),
+                make_label("stream", web_show_stream(web->config.status->state,
+                                                     subject.stream, shown)),
                 make_label("series", subject.series)};
 
             metric_put(out, "qres_rule_firing", labels, 3, 1);
@@ -582,7 +617,7 @@ static void put_alert_metric(const struct alert_metrics *metrics,
     labels[1] =
         (struct metric_label){"rule", alert->text, alert_rule_name(alert).size};
     labels[2] = make_label(
-        "stream", show_stream(metrics->state, alert->key.stream, shown));
+        "stream", web_show_stream(metrics->state, alert->key.stream, shown));
     labels[3] = make_label("series", series);
     labels[4] = make_label("node", node);
     labels[5] = make_label("number", number);

@@ -46,8 +46,6 @@ static inline int64_t rule_max(int64_t a, int64_t b) {
 
 #define RULE_STATE_PATH "%s/alerts/rules"
 #define RULE_VALUE_SIZE 40
-/* Precedes the worst value at the end of the text of a past alert. */
-#define RULE_WORST_WORDS ", worst value "
 
 /* The values are part of the format. */
 enum rule_phase { RULE_OK, RULE_PENDING, RULE_FIRING, RULE_PHASE_COUNT };

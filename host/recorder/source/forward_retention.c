@@ -101,8 +101,7 @@ static bool is_needed(void *context, const char *stream,
         is_segment ? FORWARD_SERIES_QUEUE : strrchr(file->path, '/') + 1;
     bool has_unsent = false;
 
-    for (size_t i = 0; i < set->count && !stream_name_is_internal(stream);
-         i++) {
+    for (size_t i = 0; i < set->count && stream_name_is_ordinary(stream); i++) {
         struct forwarder *forwarder = &set->list[i];
         struct queue_mark mark = find_mark(forwarder, stream, queue);
 

@@ -38,6 +38,7 @@ static void follow_pause_request(struct source_set *set) {
 struct dropped_series {
     struct drop_notice notice;
     struct name_table labels; /* of its series and devices */
+    struct name_table devices;
     struct alert_store *alerts;
     struct rule_set *rules; /* or NULL */
 };
@@ -64,6 +65,7 @@ static void forget_dropped_key(struct dropped_series *dropped,
     device_silence_name(key, label);
     device_silence_forget(&monitor->silence, label);
     (void)name_table_add(&dropped->labels, qres_cell_of(label));
+    (void)name_table_add(&dropped->devices, qres_cell_of(label));
     for (uint32_t i = 0; i < dropped->notice.fields.count; i++) {
         struct qres_cell field = name_table_at(&dropped->notice.fields, i);
         uint8_t name[SERIES_FULL_NAME_SIZE];
@@ -92,6 +94,8 @@ static void forget_monitored(struct dropped_series *dropped,
                       dropped->notice.keys.count != 0 ? &dropped->labels
                                                       : NULL);
     }
+    alert_store_drop(dropped->alerts, dropped->notice.stream,
+                     &dropped->devices);
 }
 
 /* ---- places in the limits ----------------------------------------------- */
@@ -196,6 +200,7 @@ void source_deletes_refresh(struct source_set *set) {
         }
         drop_notice_free(&dropped.notice);
         name_table_free(&dropped.labels);
+        name_table_free(&dropped.devices);
     }
     dir_list_close(&notices);
 }

@@ -317,7 +317,7 @@ static void update_rollups(const struct upkeep *upkeep, const char *stream) {
                                         .is_rollup = true};
     struct fault fault = {0};
 
-    if (!stream_name_is_internal(stream) &&
+    if (stream_name_is_ordinary(stream) &&
         rollup_update(upkeep->state, stream, upkeep->now_s, upkeep->rollup_days,
                       &expired, &fault) != QRES_OK) {
         news("%s: some rollups were not written: %s; will retry in an hour",
@@ -334,7 +334,7 @@ static void visit_streams(const struct upkeep *upkeep,
     struct dir_list streams;
     const char *stream;
 
-    (void)archive_list_streams(&streams, upkeep->state);
+    (void)archive_open_streams(&streams, upkeep->state, &(struct fault){0});
     while ((stream = dir_list_next(&streams)) != NULL) {
         if (stream_name_is_stored(stream)) {
             visit(upkeep, stream);

@@ -192,7 +192,7 @@ void backup_compare_history(struct backup_job *job, const char *stream) {
     struct row_count then;
     struct row_count now;
 
-    if (known_s <= 0 || stream_name_is_internal(stream)) {
+    if (known_s <= 0 || !stream_name_is_ordinary(stream)) {
         return;
     }
     /* Rows can be late, or have local times without a zone. */

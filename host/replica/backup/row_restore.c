@@ -811,7 +811,7 @@ static size_t restore_streams_of(struct row_restore *restore,
             restore,           databases,          stream,
             .rollup_lock = -1, .skipped = NO_SPAN, .fault = &cause};
 
-        if (!stream_name_is_internal(stream) &&
+        if (stream_name_is_ordinary(stream) &&
             stream_owner_read(restore->source, stream, &work.owner, &cause) ==
                 QRES_OK &&
             (database == NULL || strcmp(database, work.owner.database) == 0)) {

@@ -246,7 +246,7 @@ static void examine_stream(struct state_check *check, const char *stream) {
     struct fault unlisted = {0};
     struct fault fault = {0};
 
-    check->stream_count += !stream_name_is_internal(stream);
+    check->stream_count += stream_name_is_ordinary(stream);
     (void)examine_path(check, stream,
                        STATE_PATH(TOMBSTONES_PATH, check->state, stream));
     (void)examine_path(check, stream,

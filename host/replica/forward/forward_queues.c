@@ -87,7 +87,7 @@ static void survey_days(struct forward_queues *queues, const char *stream,
 static bool is_forwarded(const struct dir_list *archive, const char *name) {
     struct platform_status facts;
 
-    return stream_name_is_stored(name) && !stream_name_is_internal(name) &&
+    return stream_name_is_stored(name) && stream_name_is_ordinary(name) &&
            dir_list_stat(archive, name, &facts) &&
            facts.kind == PLATFORM_DIRECTORY;
 }

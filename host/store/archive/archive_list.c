@@ -25,12 +25,22 @@ char *archive_path(const char *state, const char *stream, const char *name) {
 }
 
 bool archive_list_streams(struct dir_list *streams, const char *state) {
-    return dir_list_open(streams, STATE_PATH("%s/archive", state));
+    bool is_open = dir_list_open(streams, STATE_PATH("%s/archive", state));
+    struct string_array *names = &streams->names;
+
+    for (size_t i = names->count; i-- > 0;) {
+        if (strcmp(names->items[i], ALERT_STREAM) == 0) {
+            free(names->items[i]);
+            ARRAY_REMOVE(names, i, 1);
+        }
+    }
+    return is_open;
 }
 
 int archive_open_streams(struct dir_list *streams, const char *state,
                          struct fault *fault) {
-    return archive_list_streams(streams, state) || errno == ENOENT
+    return dir_list_open(streams, STATE_PATH("%s/archive", state)) ||
+                   errno == ENOENT
                ? QRES_OK
                : fault_system(fault, "cannot list the streams");
 }

@@ -151,9 +151,9 @@ void archive_day_of(int64_t time_s, char out[ARCHIVE_DAY_SIZE]);
 
 /* ---- reading, also while others write ----------------------------------- */
 
-/* Opens STATE/archive, with an entry for each stream, as dir_list_open(). */
+/* Opens STATE/archive as dir_list_open() does, but omits ALERT_STREAM. */
 bool archive_list_streams(struct dir_list *streams, const char *state);
-/* The same, but a missing directory is empty, and other failures are faults. */
+/* Lists all. A missing directory is empty, and other failures are faults. */
 int archive_open_streams(struct dir_list *streams, const char *state,
                          struct fault *fault);
 /* False for an entry that cannot be a stream, such as a file or lost+found. */

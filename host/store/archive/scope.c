@@ -72,6 +72,9 @@ bool scope_has_stream(const char *scope, const char *state,
     if (!scope_is_limited(scope)) {
         return true;
     }
+    if (strcmp(stream, ALERT_STREAM) == 0) {
+        return false;
+    }
     /* TABLE/PART, NAME.text and NAME.hours belong to their stream. */
     (void)snprintf(base, sizeof base, "%.*s", (int)strcspn(stream, "/"),
                    stream);

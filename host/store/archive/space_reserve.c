@@ -95,7 +95,7 @@ static uint64_t estimate_reserve(const char *state, bool is_recording) {
     const char *name;
 
     find_largest_file(STATE_PATH("%s/wal", state), &log_size);
-    (void)archive_list_streams(&streams, state);
+    (void)archive_open_streams(&streams, state, &(struct fault){0});
     while ((name = dir_list_next(&streams)) != NULL) {
         size += RESERVE_STREAM_SIZE;
         find_largest_file(STATE_PATH("%s/archive/%s", state, name), &largest);

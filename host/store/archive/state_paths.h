@@ -48,6 +48,8 @@ int archive_make_folder(char *path, struct fault *fault);
 
 #define STREAM_NAME_MAX  240 /* bytes after escaping */
 #define STREAM_NAME_SIZE 256 /* with .hours and a NUL byte */
+/* The history of alerts (spec/alerts.md 3.1). No measurement maps to it. */
+#define ALERT_STREAM "@alerts"
 
 /* False if the name is empty or too long. */
 bool stream_name_escape(struct qres_cell name, char out[STREAM_NAME_SIZE]);
@@ -58,6 +60,8 @@ bool stream_name_escape_typed(struct qres_cell name,
 bool stream_name_is_stored(const char *stored);
 /* Whether a stored name is that of STREAM.text or STREAM.hours. */
 bool stream_name_is_internal(const char *stored);
+/* Whether it is neither that nor ALERT_STREAM. */
+bool stream_name_is_ordinary(const char *stored);
 /* The inverse of stream_name_escape(), with a NUL byte. Returns the size. */
 size_t stream_name_unescape(const char *stored, char out[STREAM_NAME_SIZE]);
 /* The same without the database and policy of a qualified name. */

@@ -60,7 +60,7 @@ int stream_catalog_read(struct stream_catalog *catalog, const char *state,
         add_catalog_file(catalog, strdup(days.paths[i]), extent, fault);
     }
     archive_list_free(&days);
-    if (stream_name_is_stored(stream) && !stream_name_is_internal(stream)) {
+    if (stream_name_is_stored(stream) && stream_name_is_ordinary(stream)) {
         (void)rollup_list_read(&catalog->rollups, state, stream, rollup_fault);
     }
     return fault->result;

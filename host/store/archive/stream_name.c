@@ -90,7 +90,7 @@ static bool escape_qualified(struct qres_cell name,
 }
 
 bool stream_name_is_stored(const char *stored) {
-    size_t size = 0;
+    size_t size = strcmp(stored, ALERT_STREAM) == 0;
 
     while (is_plain((uint8_t)stored[size]) || read_escape(stored + size) >= 0 ||
            (stored[size] == '@' && is_qualified(stored))) {
@@ -145,6 +145,11 @@ bool stream_name_is_internal(const char *stored) {
            is_internal_suffix((const uint8_t *)suffix, strlen(suffix));
 }
 
+bool stream_name_is_ordinary(const char *stored) {
+    return !stream_name_is_internal(stored) &&
+           strcmp(stored, ALERT_STREAM) != 0;
+}
+
 size_t stream_name_unescape(const char *stored, char out[STREAM_NAME_SIZE]) {
     size_t size = 0;
 
@@ -161,8 +166,10 @@ size_t stream_name_unescape(const char *stored, char out[STREAM_NAME_SIZE]) {
 size_t stream_name_measurement(const char *stored, char out[STREAM_NAME_SIZE]) {
     char plain[STREAM_NAME_SIZE];
 
-    (void)snprintf(plain, sizeof plain, "%.*s", (int)strcspn(stored, "@"),
-                   stored);
+    (void)snprintf(
+        plain, sizeof plain, "%.*s",
+        (int)(stored[0] == '@' ? strlen(stored) : strcspn(stored, "@")),
+        stored);
     return stream_name_unescape(plain, out);
 }
 

@@ -228,6 +228,11 @@ int stream_owner_route(struct stream_locator *locator,
     char stored[STREAM_NAME_SIZE];
     int result;
 
+    if (qres_cell_is(measurement, ALERT_STREAM)) {
+        return fault_set(fault, QRES_E_LIMIT,
+                         "the name " ALERT_STREAM " is reserved for the "
+                         "history of alerts; rename the measurement");
+    }
     if (!stream_name_escape(measurement, stream)) {
         return fault_set(fault, QRES_E_LIMIT,
                          "the measurement name exceeds %d bytes, counting 3 "
@@ -346,6 +351,13 @@ int database_list_streams(const struct database_catalog *catalog,
     size_t size;
     int result;
 
+    /* Only its name selects the history of alerts, in any database. */
+    if (qres_cell_is(measurement, ALERT_STREAM)) {
+        return series_store_exists(state, ALERT_STREAM) &&
+                       !scope_is_limited(catalog->scope)
+                   ? fault_code(fault, string_array_add(streams, ALERT_STREAM))
+                   : QRES_OK;
+    }
     if (!stream_name_escape(measurement, plain) && measurement.size != 0) {
         return QRES_OK;
     }
@@ -359,7 +371,7 @@ int database_list_streams(const struct database_catalog *catalog,
             : archive_open_streams(&all, state, fault);
     while (result == QRES_OK && (name = dir_list_next(&all)) != NULL) {
         if ((size == 0 || is_of_measurement(name, plain)) &&
-            stream_name_is_stored(name) && !stream_name_is_internal(name) &&
+            stream_name_is_stored(name) && stream_name_is_ordinary(name) &&
             (database[0] == '\0' ||
              is_stream_visible(state, name, database, policy)) &&
             scope_has_stream(catalog->scope, state, name)) {
@@ -396,7 +408,7 @@ static bool resolve_usual_name(struct stream_locator *locator,
     if (!stream_name_resolve(typed, stream)) {
         return false;
     }
-    if (strchr(stream, '@') == NULL) {
+    if (strchr(stream, '@') == NULL || strcmp(stream, ALERT_STREAM) == 0) {
         return true;
     }
     if (stream_name_is_internal(stream)) {

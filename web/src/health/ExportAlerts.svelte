@@ -3,11 +3,11 @@
   import { fromWall } from "../calendar";
   import { fetchJson } from "../connection.svelte";
   import { DAY } from "../explore/time";
-  import type { Alerts } from "../recorder";
+  import type { AlertHistory, Alerts } from "../recorder";
   import { saveSpreadsheet } from "../spreadsheet";
   import { some } from "../words";
   import { timestamp, zone } from "../zone.svelte";
-  import { tabulateAlerts } from "./alert_export";
+  import { tabulateAlerts, withHistory } from "./alert_export";
 
   const dayOf = (ms: number): string => timestamp(ms).slice(0, 10);
   let first = $state(dayOf(Date.now() - 30 * DAY));
@@ -19,9 +19,12 @@
     if (!(walls[0] < walls[1])) throw new Error("choose a first day, and a last day that is not before it");
     const period = { from: fromWall(walls[0], zone.name), to: fromWall(walls[1], zone.name) };
     const name = `alerts_${first}_${last}.csv`;
-    // An incident outside the period can cover a finding within it, so all are requested.
-    const answer = await fetchJson<Alerts>("api/v1/alerts", ["alerts"], { signal: AbortSignal.timeout(30000) });
-    const { rows, count, warnings } = await tabulateAlerts(answer, period);
+    const signal = AbortSignal.timeout(120000);
+    // An incident outside the period can cover a finding within it.
+    const range = `from=${period.from - 30 * DAY}&to=${period.to + 30 * DAY}`;
+    const history = await fetchJson<AlertHistory>(`api/v1/alerts/history?${range}`, ["rows"], { signal });
+    const recent = await fetchJson<Alerts>("api/v1/alerts", ["alerts"], { signal });
+    const { rows, count, warnings } = await tabulateAlerts(withHistory(recent, history), period);
     saveSpreadsheet(name, rows);
     return [`Exported ${some(count, "alert")}.`, ...warnings].join(" ");
   }

@@ -2,7 +2,7 @@
 import { recorderNow } from "../behaviour";
 import { display } from "../display.svelte";
 import { splitSeries } from "../naming";
-import type { Alerts } from "../recorder";
+import type { Alert, AlertHistory, Alerts, Incident, PastAlert } from "../recorder";
 import { timeCells, timeHeadings, type Cell } from "../spreadsheet";
 import { exact, some } from "../words";
 import { access } from "../writer.svelte";
@@ -17,8 +17,41 @@ interface Period {
 }
 
 const SCOPE =
-  "Alerts that overlap the period are listed in full. A rule covers only the time since it was added. " +
+  "Alerts that overlap the period are listed in full. A rule covers only the time since it was added, and retention also deletes alerts. " +
   "Restarts and short stops of the recorder are not listed, nor any stop while it had neither rules nor notification targets.";
+
+function alertOf({ stream = "", series, node, no_readings, acknowledged_ms, acknowledged_by, silenced_by, ...rest }: PastAlert): Alert {
+  return {
+    ...rest,
+    stream,
+    series: series ?? null,
+    // That of the recorder's own alert identifies the recorder.
+    node: node === undefined || rest.kind === "unprotected" ? null : Number(node),
+    no_readings: no_readings !== undefined,
+    acknowledged_ms: acknowledged_ms || null,
+    acknowledged_by: acknowledged_by || null,
+    silenced_by: silenced_by || null,
+  };
+}
+
+function incidentOf(row: PastAlert): Incident {
+  const split = (list?: string): string[] => (list ? list.split("\t") : []);
+  return { ...alertOf(row), device: row.series ?? null, columns: split(row.columns), kinds: split(row.kinds), is_late: row.is_late ?? false };
+}
+
+/** Adds the history to the active and recent alerts, which must be the newer answer. */
+export function withHistory(recent: Alerts, { rows, complete_from_ms, is_complete }: AlertHistory): Alerts {
+  const stored = new Set(rows.map(({ id }) => id));
+  const listed = new Set(recent.incidents?.map(({ id }) => id));
+  return {
+    ...recent,
+    alerts: [...rows.filter(({ kind }) => kind !== "incident").map(alertOf), ...recent.alerts.filter(({ id = "", end_ms }) => end_ms === null || !stored.has(id))],
+    // An incident can continue after its end.
+    incidents: [...rows.filter(({ kind, id }) => kind === "incident" && !listed.has(id)).map(incidentOf), ...(recent.incidents ?? [])],
+    complete_from_ms: Math.min(recent.complete_from_ms ?? recorderNow(), complete_from_ms ?? Infinity),
+    writes: recent.writes && is_complete,
+  };
+}
 
 /** As Health lists them, but with each device of a common outage. */
 function listProblems({ alerts, incidents }: Alerts): Problem[] {
@@ -59,10 +92,9 @@ function toCells(problem: Problem, now: number): Cell[] {
 /** Why alerts of the period may be missing. */
 function findWarnings({ complete_from_ms: complete, dropped, writes }: Alerts, { from }: Period): string[] {
   return [
-    complete === undefined && "This recorder does not report whether its record is complete.",
     complete !== undefined && complete > from && `Alerts before ${timestamp(complete)} may be missing: the recorder has discarded them, or was not yet in use.`,
-    dropped > 0 && `${some(dropped, "alert")} could not be stored, because too many were active.`,
-    !writes && "The recorder cannot save alerts at present.",
+    dropped > 0 && `${some(dropped, "change")} of alerts could not be saved.`,
+    !writes && "The recorder cannot save or read its history of alerts at present.",
   ].filter((one) => one !== false);
 }
 
