@@ -181,6 +181,27 @@ def a_second_stop_is_a_new_incident(site):
     assert len(identifiers) == 2
 
 
+def a_step_of_the_clock_is_no_silence(site):
+    """The senders use the recorder's clock, or have no timestamps."""
+    def live(minutes, devices):
+        for step in range(6 * minutes):
+            site.wait(10, 1)
+            site.write("\n".join(
+                f"plain,d={each} v={step % 7}\n"
+                f"dated,d={each} v={step % 7} {int(site.now_s)}000000000"
+                for each in devices))
+
+    house = House(site, "warm: plain:v > 50 to service")
+    live(5, "ab")
+    for step_s in 600, 86400:
+        site.clock_us[1] += step_s * 10**6
+        live(1, "ab")
+    house.expect("", "")
+    assert "no data received" not in site.log, site.log
+    live(3, "b")
+    house.expect("incident", "")
+
+
 CASES = [
     a_rule_of_the_service_hides_nothing_from_the_owner,
     nor_does_its_no_data_rule,
@@ -196,6 +217,7 @@ CASES = [
     a_hub_that_fails_during_a_silence_is_one_notification_after_it,
     a_silenced_stream_does_not_hide_the_rest_of_its_device,
     a_second_stop_is_a_new_incident,
+    a_step_of_the_clock_is_no_silence,
 ]
 
 if __name__ == "__main__":

@@ -10,6 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base_platform.h"
+#include "wall_clock.h"
+
 #define HOUR_S INT64_C(3600)
 #define DAY_S  (24 * HOUR_S)
 
@@ -25,6 +28,7 @@
 #define BREAK_FACTOR    3
 #define SCHEDULED_MIN_S (2 * HOUR_S) /* a shorter break may recur at any hour */
 #define BREAKS_PREFIX   "breaks\t"
+#define STEP_MIN_US     2000000 /* of the clock; a smaller one may be slewing */
 #define NUMBER_COUNT    7
 
 static inline int64_t later(int64_t a, int64_t b) {
@@ -252,6 +256,27 @@ void cadence_note_time(struct cadence *cadence, int64_t time_s, int64_t now_s) {
     } else if (time_s < cadence->oldest_s) {
         note_gap(cadence, cadence->oldest_s, time_s);
         cadence->oldest_s = time_s;
+    }
+}
+
+/* ---- steps of the clock ------------------------------------------------- */
+
+int64_t clock_take_step_ms(int64_t *offset_us) {
+    const int64_t before_us = *offset_us;
+
+    *offset_us = platform_real_time_us() - (int64_t)monotonic_us();
+    return before_us != 0 && *offset_us - before_us >= STEP_MIN_US
+               ? (*offset_us - before_us) / 1000 * wall_clock_speed()
+               : 0;
+}
+
+void cadence_skip(struct cadence *cadence, int64_t step_s, int64_t now_s) {
+    if (cadence->last_s != 0 && cadence->last_s + step_s <= now_s + 1) {
+        cadence->last_s = earlier_of(cadence->last_s + step_s, now_s);
+        if (cadence->newest_s != 0) {
+            cadence->oldest_s = earlier_of(cadence->oldest_s + step_s, now_s);
+            cadence->newest_s = earlier_of(cadence->newest_s + step_s, now_s);
+        }
     }
 }
 

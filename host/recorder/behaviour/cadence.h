@@ -87,6 +87,14 @@ void cadence_note_input(struct cadence *cadence, int64_t now_s);
 /* The timestamp of a row that arrived at `now_s`. */
 void cadence_note_time(struct cadence *cadence, int64_t time_s, int64_t now_s);
 
+/*
+ * By how much the time of day has been set forward since the last call, or 0.
+ * `offset_us` starts as 0, and keeps its distance from the monotonic clock.
+ */
+int64_t clock_take_step_ms(int64_t *offset_us);
+/* Such a step, which has just led to `now_s`, is no pause of the sender. */
+void cadence_skip(struct cadence *cadence, int64_t step_s, int64_t now_s);
+
 /* The longest silence of a sender with this interval that is not an outage. */
 int64_t cadence_limit_s(int64_t interval_s);
 /* Whether there is enough evidence for the times below. */

@@ -360,6 +360,7 @@ static void is_second(uv_timer_t *timer) {
     if (recorder->tending.guard.is_needed != NULL) {
         apply_retention(recorder);
     }
+    outage_watch_check_clock(&recorder->cadences.outages, &recorder->set);
     source_set_tick(&recorder->set);
     mqtt_link_tick(recorder->mqtt);
     cadence_store_tick(&recorder->cadences);

@@ -823,6 +823,7 @@ static void note_input(const struct row_check *check) {
                                                    .cadence));
         }
     }
+    monitor->silence.is_undated = !check->row->has_own_time;
     if (device->entry != 0) {
         device_silence_note(&monitor->silence, device->entry - 1, check->time_s,
                             check->now_s);

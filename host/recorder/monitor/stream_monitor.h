@@ -257,6 +257,7 @@ struct device_silence {
     ARRAY(struct silence_entry) entries; /* numbered like the labels */
     uint32_t silent_count;
     struct silence_watch whole; /* of the stream */
+    bool is_undated;            /* its last row had no timestamp */
     bool is_mixed; /* some devices are irregular, so each one stands alone */
     bool has_news; /* something has become due; see recorder_silence.h */
     struct cadence all;    /* of all devices together */

@@ -5,7 +5,6 @@
  * next one, so either a later row or the clock completes a duration. How far
  * the clock may count depends on the sender's delay, and on wrong clocks.
  */
-#include "base_platform.h"
 #include "rule_gate_private.h"
 #include "rule_late_private.h"
 #include "settings.h"
@@ -21,8 +20,7 @@
 #define UNDATED_PAUSE_S 2    /* ends the backlog of a file without timestamps */
 #define GAP_MIN_S       7200 /* of a gap that a buffer may fill days later */
 #define GAP_KEPT_S      86400
-#define STEP_MIN_US     2000000 /* of the clock; a smaller one may be slewing */
-#define IMPORT_WAIT_S   600     /* for the late rows of other series to end */
+#define IMPORT_WAIT_S   600 /* for the late rows of other series to end */
 
 /* ---- the sender's delay ------------------------------------------------- */
 
@@ -183,14 +181,10 @@ static void shift_series(struct rule_series *series, int64_t step_ms) {
 
 /* A step back needs no correction, because the next sample shows it. */
 void rule_clock_check(struct rule_set *set, int64_t now_s) {
-    const int64_t offset_us = platform_real_time_us() - (int64_t)monotonic_us();
-    const int64_t step_us = offset_us - set->clock_offset_us;
-    const int64_t step_ms = step_us / 1000 * wall_clock_speed();
-    const bool has_stepped = set->clock_s != 0 && step_us >= STEP_MIN_US;
+    const int64_t step_ms = clock_take_step_ms(&set->clock_offset_us);
 
     set->clock_s = now_s;
-    set->clock_offset_us = offset_us;
-    for (size_t i = 0; has_stepped && i < set->state.series.count; i++) {
+    for (size_t i = 0; step_ms != 0 && i < set->state.series.count; i++) {
         struct rule_series *series = &set->state.series.items[i];
         const int64_t lead_s = series->last_ms / 1000 - series->seen_s;
         /* The sender's clock was right all along. */

@@ -25,6 +25,8 @@ struct outage_watch {
     struct outage pause;   /* the last long one of all streams */
     struct outage restart; /* from the last arrival of the earlier run */
     int64_t change_s;      /* the last arrival in a mixed stream */
+    int64_t clock_offset_us;
+    uint64_t ticked_ms; /* monotonic */
     int64_t checked_s;
     int64_t rules_s;       /* the last check of the rules that it has seen */
     int64_t reviewed_s;    /* the withheld incidents */
@@ -44,6 +46,9 @@ struct silence_site {
 /* Notes the last arrival of a stream in an earlier run: saved, or estimated. */
 void outage_watch_restore(struct outage_watch *watch, int64_t input_s,
                           int64_t start_s, bool is_saved);
+/* Once a second, before anything is judged: a step of the clock is no pause. */
+void outage_watch_check_clock(struct outage_watch *watch,
+                              struct source_set *set);
 /* Once a second, after the ticks of the sources and the rules. */
 void outage_watch_tick(struct outage_watch *watch, struct silence_site site);
 
