@@ -85,6 +85,16 @@ bool rule_gate_claim(struct rule_series *series) {
     return series->gate != NULL;
 }
 
+void rule_gate_free(struct rule_state *state, struct rule_series *series) {
+    if (series->gate != NULL) {
+        state->waiting_count -= series->gate->waiting.count;
+        ARRAY_FREE(&series->gate->waiting);
+        ARRAY_FREE(&series->gate->changes);
+        free(series->gate);
+        series->gate = NULL;
+    }
+}
+
 /* ---- the state at a time ------------------------------------------------ */
 
 static struct rule_window measure_window(const struct rule_schedule *schedule,

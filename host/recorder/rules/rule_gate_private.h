@@ -92,6 +92,7 @@ void rule_gates_close(struct rule_set *set);
 struct rule *rule_set_next(const struct rule_set *set, const struct rule *rule);
 /* Adds a gate if the rule requires one. False without memory. */
 bool rule_gate_claim(struct rule_series *series);
+void rule_gate_free(struct rule_state *state, struct rule_series *series);
 
 /* The others in this part require a gate. */
 
@@ -142,15 +143,5 @@ bool rule_waiting_put(struct rule_set *set, struct rule_series *series,
 /* Applies the samples whose wait has ended. Requires a gate. */
 void rule_waiting_release(struct rule_set *set, struct rule_series *series,
                           int64_t now_s);
-
-/* ==== Records (rule_gate_state.c) ========================================= */
-
-/* Without `is_complete`, it omits the changes that the file has. */
-void rule_gate_print(struct rule_state *state, struct rule_series *series,
-                     bool is_complete);
-/* Ignores an invalid record. Returns false for one of another kind. */
-bool rule_gate_parse(struct rule_state *state, struct rule_series *series,
-                     const char *kind, char *text);
-void rule_gate_free(struct rule_state *state, struct rule_series *series);
 
 #endif

@@ -32,8 +32,6 @@ struct rule_series *rule_state_find(struct rule_state *state,
                                     const struct rule_subject *subject);
 /* The next flush saves the series. */
 void rule_state_touch(struct rule_state *state, struct rule_series *series);
-/* The next flush saves that the recorder is running. */
-void rule_state_note_running(struct rule_state *state);
 /* Removes the series without a rule, and rewrites the file. */
 void rule_state_sweep(struct rule_state *state);
 /* The next flush saves that all series of a rule are gone. */
@@ -41,13 +39,22 @@ void rule_state_note_removed(struct rule_state *state, uint64_t fingerprint);
 /* As rule_state_sweep(), but faster, if that covers all retired series. */
 void rule_state_sweep_removed(struct rule_state *state);
 
-/* Adds the valid records of a text from state_file_read(), which it splits. */
-void rule_state_parse(struct rule_state *state, const struct qres_buffer *text);
+/* Removes the series of one fingerprint or, with NULL, those without a rule. */
+void rule_state_remove(struct rule_state *state, const uint64_t *removed);
 /* Durably replaces the file. Logs a failure. */
 void rule_state_rewrite(struct rule_state *state);
 /* Leaves it empty. */
 void rule_state_free(struct rule_state *state);
 
+/* ==== Records (rule_records.c, rule_upgrade.c) ============================ */
+
+/* The next flush saves that the recorder is running. */
+void rule_state_note_running(struct rule_state *state);
+/* Without `is_complete`, it omits the changes of a gate that the file has. */
+void rule_state_print(struct rule_state *state, struct rule_series *series,
+                      bool is_complete);
+/* Adds the valid records of a text from state_file_read(), which it splits. */
+void rule_state_parse(struct rule_state *state, const struct qres_buffer *text);
 /* Sends the events that release 0.5 queued in such a text, which it splits. */
 void rule_upgrade_events(struct hook *hook, const struct qres_buffer *text);
 
