@@ -180,7 +180,7 @@ def check_delivery(site, deliver, crashes, seed):
         assert shown["fired"] == len(wanted), (context, shown)
         assert describe(shown["latest"], "worst") == wanted[-10:], (context, shown)
         found = describe(list_alerts(site, trial.name), "worst_value")
-        assert found == wanted, (context[:3], set(found) - set(wanted), set(wanted) - set(found), found)
+        assert found == wanted, (context, found)
         sent = list_firings(line for line in events if f"rule {trial.name} " in line)
         assert sent == [stamp(NOON + 60 * each[0]) for each in wanted], (context, sent)
     assert len(events) > len(trials)
@@ -221,8 +221,8 @@ def a_new_rule_has_the_true_start_whatever_arrives_first(site):
              "both": "k:t > 5 and k:on = 1 for 10m",
              "hours": "k:t > 5 for 5m during 12:20-18:00"}
     site.begin(options=QUIET)
-    site.send(40, *((f"k t={1 if at < 5 else 9 if at < 30 else 7},on={int(at >= 12)}", at)
-                    for at in range(40)))
+    values = enumerate([1] * 5 + [9] * 25 + [7] * 10)
+    site.send(40, *((f"k t={value},on={int(at >= 12)}", at) for at, value in values))
     for name, expression in rules.items():
         save(site, name, expression)
         for _ in range(5):
@@ -283,7 +283,8 @@ def a_step_to_the_time_of_a_sender_is_no_silence(site):
 def each_alarm_is_a_new_alert(site):
     rules = "leak: rf:alarm = 1", "smoke: rf:alarm > 0"
     site.begin(*rules)
-    for count, minute in enumerate((1, 2 * DAY + 1, 6 * DAY + 1, 6 * DAY + 200), 1):
+    alarms = 1, 2 * DAY + 1, 6 * DAY + 1, 6 * DAY + 24, 8 * DAY
+    for count, minute in enumerate(alarms, 1):
         site.set_clock(NOON + 60 * minute)
         for repeat in range(3):
             site.send(minute + repeat / 60, "rf alarm=1")
@@ -300,13 +301,23 @@ def each_alarm_is_a_new_alert(site):
 def a_sampled_value_fires_once(site):
     minutes = {"hourly": [*range(0, 600, 60), *range(1000, 3000, 60)],
                "quarterly": (0, 362, 719, 1440, 1801), "daily": (0, DAY, 2 * DAY),
-               "door": (0, 200, 2000)}
+               "often": range(0, 200, 25), "door": (0, 200, 2000)}
     site.begin("low: k:low = 1", options=QUIET)
     site.send(0.5, "k,d=door low=0")
     for minute, name in sorted((at, name) for name in minutes for at in minutes[name]):
         site.set_clock(NOON + 60 * (minute + 1))
         site.send(minute + 1, f"k,d={name} low=1")
     site.expect(3000, *(f"{{d={name}}}" for name in minutes))
+
+
+def a_downtime_separates_no_alarms(site):
+    site.begin("low: k:low = 1", options=QUIET)
+    site.send(1, "k low=1")
+    site.stop()
+    site.set_clock(NOON + 60 * 200)
+    site.begin("low: k:low = 1", options=QUIET)
+    site.send(203, "k low=1")
+    site.expect(204, "is firing")
 
 
 CASES = (
@@ -318,6 +329,7 @@ CASES = (
     a_step_to_the_time_of_a_sender_is_no_silence,
     each_alarm_is_a_new_alert,
     a_sampled_value_fires_once,
+    a_downtime_separates_no_alarms,
 )
 
 if __name__ == "__main__":

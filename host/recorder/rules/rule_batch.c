@@ -9,7 +9,8 @@
 #include "settings.h"
 #include "value_math.h"
 
-#define BATCH_SAMPLE_MAX 65536
+#define BATCH_SAMPLE_MAX 1024 /* their events keep other writers waiting */
+#define DEFERRED_MAX     65536
 #define SCAN_WAIT_S      10
 
 /* ---- kept samples ------------------------------------------------------- */
@@ -84,8 +85,7 @@ static bool add_sample(struct rule_set *set, struct rule_series *series,
                        struct kept_samples *samples) {
     struct kept_sample *kept;
 
-    if (samples->count == BATCH_SAMPLE_MAX ||
-        ARRAY_EXTEND(samples, 1) != QRES_OK) {
+    if (samples->count == DEFERRED_MAX || ARRAY_EXTEND(samples, 1) != QRES_OK) {
         return false;
     }
     kept = &samples->items[samples->count - 1];

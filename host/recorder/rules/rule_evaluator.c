@@ -10,9 +10,10 @@
 #include "settings.h"
 
 /* After a crash, a gate resumes from a time whose changes are still kept. */
-#define GATE_SAVE_MS (INT64_C(6) * 3600000)
-#define HOUR_S       3600
-#define DAY_HOURS    24
+#define GATE_SAVE_MS  (INT64_C(6) * 3600000)
+#define ALARM_PAUSE_S 600 /* a detector repeats one alarm more often */
+#define HOUR_S        3600
+#define DAY_S         (24 * HOUR_S)
 
 /* ---- values ------------------------------------------------------------- */
 
@@ -212,23 +213,35 @@ static void hold_level(struct rule_set *set, struct rule_series *series,
 
 /* ---- sensors that send only their alarm --------------------------------- */
 
-static bool is_within_percent(int64_t value, int64_t wanted, int percent) {
-    return llabs(value - wanted) * 100 <= wanted * percent;
+static bool is_near_multiple(int64_t value, int64_t unit, int64_t slack) {
+    return (value + slack) % unit <= 2 * slack;
 }
 
-/*
- * Whether a pause is a silence between two alarms. It is not if it resembles
- * the previous pause or a usual reporting interval, or if the series has been
- * repeating its value for most of that time.
- */
-static bool is_silence(const struct rule_series *series, int64_t pause_s) {
+/* Whether a pause resembles the previous one, or a usual reporting interval. */
+static bool is_interval(const struct rule_series *series, int64_t pause_s) {
     const int64_t hours = (pause_s + HOUR_S / 2) / HOUR_S;
 
-    return pause_s > HOUR_S && series->loss == LOSS_NONE &&
-           pause_s * 2000 > (series->last_ms - series->since_ms) * 3 &&
-           !is_within_percent(pause_s, series->alarm_pause_s, 5) &&
-           !(DAY_HOURS % hours == 0 &&
-             is_within_percent(pause_s, hours * HOUR_S, 1));
+    if (pause_s > DAY_S + HOUR_S) {
+        return false;
+    }
+    return llabs(pause_s - series->alarm_pause_s) <= pause_s / 10 ||
+           (pause_s < 2 * HOUR_S && is_near_multiple(pause_s, 300, 10)) ||
+           (hours != 0 && 24 % hours == 0 &&
+            is_near_multiple(pause_s, HOUR_S, pause_s / 100));
+}
+
+/* A series that has long repeated its value has had an outage instead. */
+static bool separates_alarms(const struct rule_state *state,
+                             const struct rule_series *series,
+                             int64_t pause_s) {
+    const int64_t repeated_s = (series->last_ms - series->since_ms) / 1000;
+    int64_t silence_s = pause_s;
+
+    if (state->listening_s > series->last_ms / 1000) {
+        silence_s -= state->downtime_s;
+    }
+    return silence_s > rule_max(ALARM_PAUSE_S, repeated_s * 3 / 2) &&
+           series->loss == LOSS_NONE && !is_interval(series, pause_s);
 }
 
 /* Such a sensor never ends its alert, so its next alarm has to. */
@@ -237,10 +250,10 @@ static void note_pause(struct rule_set *set, struct rule_series *series,
     if (series->has_varied || pause_s == 0) {
         return;
     }
-    series->is_superseded =
-        series->phase == RULE_FIRING && is_silence(series, pause_s);
+    series->is_superseded = series->phase == RULE_FIRING &&
+                            separates_alarms(&set->state, series, pause_s);
     series->alarm_pause_s = (uint32_t)rule_min(pause_s, UINT32_MAX);
-    if (pause_s > HOUR_S) {
+    if (pause_s > ALARM_PAUSE_S) {
         rule_state_touch(&set->state, series);
     }
 }
