@@ -747,15 +747,6 @@ void notifier_start(struct notifier *notifier) {
     }
 }
 
-bool notifier_is_busy(const struct notifier *notifier) {
-    for (size_t i = 0; i < notifier->target_count; i++) {
-        if (notifier_target_is_busy(&notifier->targets[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void notifier_pause(struct notifier *notifier) {
     notifier->is_reloading = true;
     notifier->stop_ms = monotonic_ms() + RELOAD_PATIENCE_MS;

@@ -92,6 +92,13 @@ notifier_lane(const struct notifier_target *target) {
     return &target->notifier->queue.lanes[target->lane];
 }
 
+/* Why its running deliveries cannot finish now, or NULL. */
+static inline const char *notify_obstacle(const struct notify_target *target) {
+    return target->type->find_obstacle != NULL
+               ? target->type->find_obstacle(target->context)
+               : NULL;
+}
+
 /* ==== Notifier (notifier.c) =============================================== */
 
 /* Before notifier_open(). The notifier closes the target. */
@@ -110,8 +117,6 @@ void notifier_open(struct notifier *notifier, const struct settings *settings,
 void notifier_start(struct notifier *notifier);
 /* Once a second: notices a step of the clock. */
 void notifier_tick(struct notifier *notifier);
-/* Whether a recorder whose input has ended should wait for deliveries. */
-bool notifier_is_busy(const struct notifier *notifier);
 /* Whether the start of an active alert was queued, also in an earlier run. */
 bool notifier_has_reported(struct notifier *notifier,
                            const struct alert *alert);
@@ -162,7 +167,8 @@ void notifier_target_expedite(struct notifier_target *target,
                               struct notify_entry *entry);
 /* Ends a failure and retries at once; also for a delivered test message. */
 void notifier_target_recover(struct notifier_target *target);
-bool notifier_target_is_busy(const struct notifier_target *target);
+/* Whether a recorder whose input has ended should wait for deliveries. */
+bool notifier_is_busy(const struct notifier *notifier);
 void notifier_target_close(struct notifier_target *target);
 
 /* ==== Failing targets (target_report.c) =================================== */

@@ -44,14 +44,6 @@ static bool has_lasted(uint64_t start_ms, uint64_t duration_ms) {
            real_ms * wall_clock_speed() >= duration_ms;
 }
 
-static const char *find_obstacle(const struct notifier_target *target) {
-    const struct notify_target *config = &target->config;
-
-    return config->type->find_obstacle != NULL
-               ? config->type->find_obstacle(config->context)
-               : NULL;
-}
-
 /* ---- outcomes ----------------------------------------------------------- */
 
 static void note_problem(struct notifier_target *target, const char *problem) {
@@ -306,7 +298,7 @@ static void settle_unconfirmed(const struct notify_attempt *attempt) {
 static void watch_attempt(struct notify_attempt *attempt) {
     struct notifier_target *target = attempt->target;
     const struct target_type *type = target->config.type;
-    const char *obstacle = find_obstacle(target);
+    const char *obstacle = notify_obstacle(&target->config);
     bool is_crowded = 2 * target->running >= type->running_max &&
                       notifier_lane(target)->waiting_count > target->running;
 
@@ -604,9 +596,17 @@ uint64_t notifier_target_send(struct notifier_target *target) {
     return target->due_ms;
 }
 
-bool notifier_target_is_busy(const struct notifier_target *target) {
-    return target->running != 0 && find_obstacle(target) == NULL &&
-           !has_lasted(target->progress_ms, OVERDUE_MS);
+bool notifier_is_busy(const struct notifier *notifier) {
+    bool is_busy = false;
+
+    for (size_t i = 0; i < notifier->target_count; i++) {
+        const struct notifier_target *target = &notifier->targets[i];
+
+        is_busy |= target->running != 0 &&
+                   notify_obstacle(&target->config) == NULL &&
+                   !has_lasted(target->progress_ms, OVERDUE_MS);
+    }
+    return is_busy;
 }
 
 void notifier_target_close(struct notifier_target *target) {

@@ -32,13 +32,10 @@ static void on_test_done(struct notify_delivery *delivery,
 static bool is_reachable(const struct target_check *check,
                          const struct notify_target *target,
                          struct target_result *result) {
-    const char *obstacle = NULL;
+    const char *obstacle = check->notifier->phase >= NOTIFIER_STOPPING
+                               ? "the recorder is stopping"
+                               : notify_obstacle(target);
 
-    if (check->notifier->phase >= NOTIFIER_STOPPING) {
-        obstacle = "the recorder is stopping";
-    } else if (target->type->find_obstacle != NULL) {
-        obstacle = target->type->find_obstacle(target->context);
-    }
     if (obstacle == NULL && monotonic_ms() >= check->deadline_ms) {
         obstacle = "no result in 30 s; check what it is waiting for";
         if (target->type->cancel != NULL) {

@@ -192,15 +192,13 @@ static void raise_report(struct notifier_target *target) {
 
 /* Returns the time of its next review, or UINT64_MAX. */
 static uint64_t review_failure(struct notifier_target *target) {
-    const struct notify_target *config = &target->config;
     struct notify_lane *lane = notifier_lane(target);
     int64_t now_s = wall_clock_s();
 
     if (lane->failing_since_s > now_s) { /* the clock was set back */
         lane->failing_since_s = now_s;
     }
-    if (config->type->find_obstacle != NULL &&
-        config->type->find_obstacle(config->context) != NULL) {
+    if (notify_obstacle(&target->config) != NULL) {
         target->failed_ms = 0; /* `broker-lost` reports this */
         return UINT64_MAX;
     }
