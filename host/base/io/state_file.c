@@ -73,19 +73,23 @@ char *state_file_line(const struct qres_buffer *text, size_t *at) {
 }
 
 int state_file_print(struct qres_buffer *text, const char *format, ...) {
+    char line[256]; /* most texts fit, and are formatted only once */
     va_list arguments;
     size_t size;
 
     va_start(arguments, format);
     /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang 14 errs */
-    size = (size_t)vsnprintf(NULL, 0, format, arguments) + 1;
+    size = (size_t)vsnprintf(line, sizeof line, format, arguments) + 1;
     va_end(arguments);
-    RETURN_IF_ERROR(qres_buffer_put(text, NULL, size));
-    va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang 14 errs */
-    (void)vsnprintf((char *)text->data + text->size - size, size, format,
-                    arguments);
-    va_end(arguments);
+    RETURN_IF_ERROR(
+        qres_buffer_put(text, size <= sizeof line ? line : NULL, size));
+    if (size > sizeof line) {
+        va_start(arguments, format);
+        /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): clang 14 errs */
+        (void)vsnprintf((char *)text->data + text->size - size, size, format,
+                        arguments);
+        va_end(arguments);
+    }
     text->size--;
     return QRES_OK;
 }
