@@ -13,6 +13,10 @@
 #define MINUTE_MS     INT64_C(60000)
 #define SETTLE_MAX_MS (31 * MINUTE_MS) /* a half-hourly cycle, with jitter */
 
+/* The sort of the starts and ends that wait for the next digest of a group. */
+#define SORT_DIGEST        100u
+#define DIGEST_INTERVAL_MS (120 * MINUTE_MS)
+
 /* ==== Events (grouping_events.c) ========================================== */
 
 /* Call it before the event's entry is added, to set its `pacing`. */

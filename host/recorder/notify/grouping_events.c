@@ -25,8 +25,11 @@
 #define QUIET_GROUP_MS (180 * MINUTE_MS)
 #define NEW_GROUP_MS   (720 * MINUTE_MS)
 
+#define DIGEST_RETURNS   8
+#define DIGEST_MEMORY_MS (14 * 1440 * MINUTE_MS)
+
 /* Added to a group, these are the keys of its histories. */
-enum group_history { GROUP_STARTS, GROUP_ENDS, GROUP_ANY_START };
+enum group_history { GROUP_STARTS, GROUP_ENDS, GROUP_ANY_START, GROUP_DIGEST };
 
 /* ---- histories ---------------------------------------------------------- */
 
@@ -187,6 +190,38 @@ static enum notify_urgency rate_start(struct notifier *notifier,
                                        : URGENCY_START;
 }
 
+/*
+ * In some fleets, machines stop and resume at every hourly check. After several
+ * such returns, only the first fault of a device has a message of its own.
+ * Returns the time of the digest for which the event waits, or 0.
+ */
+static int64_t join_digest(struct notifier *notifier, const struct alert *alert,
+                           const struct notify_entry *model) {
+    const int64_t now_ms = model->pacing.queued_ms;
+    const bool is_end = model->notification.is_end;
+    struct notify_history digest =
+        recall(&notifier->queue, model->pacing.group + GROUP_DIGEST, now_ms);
+    struct notify_history device;
+    bool is_known;
+    bool is_waiting;
+
+    if (alert == NULL || (alert->incident.kinds & 1u << ALERT_SUSPECT) == 0) {
+        return 0;
+    }
+    device = recall(&notifier->queue,
+                    alert_hash(alert_key_id(&alert->key), "digest"), now_ms);
+    is_known = device.last_ms != 0;
+    is_waiting = is_known && digest.start_count >= DIGEST_RETURNS;
+    digest.start_count += is_known && !is_end && !is_waiting;
+    if (is_waiting && digest.since_ms + WINDOW_QUIET_MS < now_ms) {
+        digest.since_ms += DIGEST_INTERVAL_MS;
+        digest.since_ms = digest.since_ms > now_ms ? digest.since_ms : now_ms;
+    }
+    (void)remember(notifier, &device, now_ms, DIGEST_MEMORY_MS);
+    (void)remember(notifier, &digest, now_ms, DIGEST_MEMORY_MS / 2);
+    return is_waiting ? digest.since_ms : 0;
+}
+
 /* ---- tallies ------------------------------------------------------------ */
 
 /* A much worse finding, or the end of a silence, raises a start again. */
@@ -247,7 +282,13 @@ struct notify_tally grouping_assess(struct notifier *notifier,
         /* An alert that may be about to flap leaves the reserve to others. */
         tally.urgency =
             urgency == URGENCY_RARE && is_returning ? URGENCY_START : urgency;
-        tally.window_ms = join_window(notifier, &model->pacing, own->is_end);
+        tally.window_ms = join_digest(notifier, event->alert, model);
+        if (tally.window_ms != 0) {
+            model->pacing.sort = SORT_DIGEST;
+        } else {
+            tally.window_ms =
+                join_window(notifier, &model->pacing, own->is_end);
+        }
     }
     return tally;
 }

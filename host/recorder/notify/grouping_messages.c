@@ -127,6 +127,10 @@ static int64_t find_due_time(const struct notifier_target *target,
         due_ms = find_summary_time(target, entry, tally);
         return due_ms < settled_ms ? due_ms : settled_ms;
     }
+    if (entry->pacing.sort == SORT_DIGEST) {
+        return end_wait(target, tally->window_ms - DIGEST_INTERVAL_MS,
+                        DIGEST_INTERVAL_MS);
+    }
     due_ms = grouping_find_window_end(&target->notifier->queue, entry, tally);
     return due_ms <= time_of_day_ms(target) + SUMMARY_MIN_MS ? due_ms : 0;
 }
@@ -285,6 +289,7 @@ static void enlist(const struct notifier_target *target,
     census->has_other_rules |= entry->pacing.group != lead->pacing.group;
     census->is_mixed |=
         census->has_other_rules ||
+        entry->notification.is_end != lead->notification.is_end ||
         progress->is_interim != leading->is_interim ||
         (!progress->is_interim && entry->pacing.sort != lead->pacing.sort);
 }

@@ -156,6 +156,17 @@ void grouping_list_add(struct grouping_list *list,
         append_text(line, sizeof line, ", until %s",
                     message_format_time(part->ended_ms / 1000, time));
     }
+    /* The names of all devices matter more than the figures of some. */
+    if (present->class == NOTIFY_INCIDENT &&
+        strlen(list->others) + strlen(list->text) + strlen(line) +
+                (census->count - list->count - 1) * strlen(present->title) * 5 /
+                    4 >=
+            LIST_MAX) {
+        line[0] = '\0';
+        append_text(line, sizeof line, "\n%.*s",
+                    measure_line(present->title, TITLE_START_MAX),
+                    present->title);
+    }
     list->is_full |=
         strlen(list->others) + strlen(list->text) + strlen(line) >= LIST_MAX;
     if (!list->is_full) {
