@@ -10,6 +10,7 @@ import re
 import sys
 
 from harness import Node, main
+from notification_peers import Webhook
 from stepped_recorder import SteppedRecorder
 
 HOUR, DAY = 3600, 86400
@@ -20,12 +21,12 @@ STEP_S = 1800
 class Plant(SteppedRecorder):
     """Six inverters, with a week of imported history."""
 
-    def __init__(self, node: Node) -> None:
+    def __init__(self, node: Node, *arguments: str) -> None:
         self.time_s = 7 * DAY + 9 * HOUR
         super().__init__(node.build, node.folder, MONDAY + self.time_s)
         self.chance = random.Random(1)
         self.shares: dict[int, float] = {}
-        self.start()
+        self.start(*arguments)
         self.put(range(0, self.time_s + 1, STEP_S))
 
     def put(self, times: range) -> None:
@@ -81,7 +82,7 @@ def lasting_faults_are_reported_until_their_repair(node: Node) -> None:
         assert len(events) == 1 and re.search("incident.* reads 0 ", events[0]), events
 
 
-def daily_stops_are_one_incident(node: Node) -> None:
+def each_daily_stop_is_an_incident(node: Node) -> None:
     with Plant(node) as plant:
         events = []
         for _ in range(3):
@@ -90,7 +91,64 @@ def daily_stops_are_one_incident(node: Node) -> None:
             plant.shares = {}
             events += plant.live(6 * HOUR, HOUR) + plant.live(16 * HOUR, 8 * HOUR)
         assert sum("has been faulty" in text for text in events) == 3, events
-        assert sum("incident" in text for text in events) == 1, events
+        assert sum("incident" in text and "reads 0" in text
+                   and "resolved" not in text for text in events) == 3, events
+
+
+def twice_the_output_is_reported(node: Node) -> None:
+    with Plant(node) as plant:
+        plant.shares = {1: 2}
+        (text,) = [text for text in plant.live(3 * HOUR) if "incident" in text]
+        own, peers = re.search(r"i1.* reads (\d+) while 5 peers read about (\d+)",
+                               text).groups()
+        assert 1.5 < int(own) / int(peers) < 2.2, text  # it began within that hour
+
+
+def returning_stops_of_a_fleet_share_digests(node: Node) -> None:
+    hook = Webhook()
+
+    def live(hours: int, *stopped: int) -> list[str]:
+        known = len(hook.posts)
+        plant.shares = dict.fromkeys(stopped, 0)
+        plant.live(hours * HOUR, STEP_S if hours < 3 else HOUR)
+        return [post["message"] for post in hook.posts[known:]]
+
+    with Plant(node, "--webhook", hook.url, "--webhook-group", "yes") as plant:
+        for _ in range(4):
+            assert len(live(2, 1, 2, 3)) != 0
+            live(22)
+        start_s = plant.now_s
+        texts = live(1, 1) + live(2, 1, 2, 4)
+        assert plant.list_suspects() == [f"power{{d=i{i}}}" for i in (1, 2, 4)]
+        (first,) = [text for text in texts if "i4" in text]
+        assert not any("i2" in text for text in texts[:texts.index(first) + 1]), texts
+        texts += live(1, 2, 4) + live(1, 4) + live(4, 4)
+        digests = [text for text in texts if text != first]
+        assert "i1 power: reads 0" in digests[0] and "i2 power" in digests[1], texts
+        assert len(digests) <= 1 + (plant.now_s - start_s) / (2 * HOUR), texts
+        states = {part["series"]: part["state"]
+                  for post in hook.posts for part in post["alerts"]}
+        assert [name for name in states if states[name] == "active"] == ["{d=i4}"]
+
+
+def vanes_that_turn_north_are_healthy(node: Node) -> None:
+    def list_lines(hour: int) -> str:
+        wind = 200 + 90 * math.sin(hour / 11) + 40 * math.sin(hour / 3.3)
+        wind = wind if hour < 10 * 24 + 3 else 358
+        return "".join(
+            f"mast,d=v{i} direction={(wind + 3 * (i == 1) + chance.random()) % 360:.1f}"
+            f" {MONDAY + hour * HOUR + minute * 60}000000000\n"
+            for minute in range(0, 60, 10) for i in range(8))
+
+    chance = random.Random(1)
+    with SteppedRecorder(node.build, node.folder, MONDAY + 10 * DAY) as recorder:
+        recorder.start()
+        recorder.write("".join(map(list_lines, range(10 * 24))))
+        for hour in range(10 * 24, 10 * 24 + 10):
+            recorder.advance(MONDAY + (hour + 1) * HOUR)
+            recorder.write(list_lines(hour))
+        assert (recorder.state / "watched/mast:last").exists()  # checks were resumed
+        assert "faulty" not in recorder.log, recorder.log
 
 
 def a_stop_within_a_batch_is_reported(node: Node) -> None:
@@ -115,7 +173,10 @@ def an_outage_of_all_machines_accuses_none(node: Node) -> None:
 
 CASES = (
     lasting_faults_are_reported_until_their_repair,
-    daily_stops_are_one_incident,
+    each_daily_stop_is_an_incident,
+    twice_the_output_is_reported,
+    returning_stops_of_a_fleet_share_digests,
+    vanes_that_turn_north_are_healthy,
     a_stop_within_a_batch_is_reported,
     an_outage_of_all_machines_accuses_none,
 )

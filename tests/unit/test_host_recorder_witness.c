@@ -1,5 +1,5 @@
 /*
- * test_host_recorder_witness.c: machines that fall behind their peers.
+ * test_host_recorder_witness.c: series that contradict their peers.
  *
  * Tests: host/recorder/monitor.
  */
@@ -16,7 +16,15 @@
 #define MACHINE_MAX 8
 #define FAULT_HOUR  (10 * 24 + 10)
 
-enum load { LOAD_SUN, LOAD_SHIFT, LOAD_OWN_SHIFT, LOAD_WEATHER };
+enum load {
+    LOAD_SUN,
+    LOAD_SHIFT,
+    LOAD_OWN_SHIFT,
+    LOAD_WEATHER,
+    LOAD_ALWAYS,
+    LOAD_STATE, /* 1 in a shift, and otherwise 0 */
+    LOAD_BRAKE  /* of all machines at night, and of one at a time by day */
+};
 
 enum {
     IS_COUNTER = 1,
@@ -25,8 +33,10 @@ enum {
     SLEEPS = 8,     /* it sends nothing at night */
     IS_SHADED = 16, /* machine 0, on each morning */
     FAILS_OFTEN = 32,
-    TAKES_TURNS = 64,  /* each day, another one is on standby */
-    HAS_WEEKENDS = 128 /* machine 0 */
+    TAKES_TURNS = 64,   /* each day, another one is on standby */
+    HAS_WEEKENDS = 128, /* machine 0 */
+    IS_NOISY = 256,
+    HAS_STANDBY = 512
 };
 
 /* From FAULT_HOUR on, `faulty_count` machines yield `share` of their output. */
@@ -44,7 +54,16 @@ static const struct fleet_case {
     {"most are dead", LOAD_SUN, 8, 0, 6, 0, 6},
     {"all stop together", LOAD_SUN, 8, 0, 8, 0, 0},
     {"one runs alone", LOAD_SUN, 8, 0, 7, 0, 0},
-    {"one is ahead", LOAD_SUN, 8, 0, 1, 2, 0},
+    {"doubled", LOAD_SUN, 8, 0, 1, 2, 1},
+    {"one of three is doubled", LOAD_SUN, 3, 0, 1, 2, 1},
+    {"half are halved", LOAD_SUN, 8, 0, 4, 0.5, 4},
+    {"dead among noisy peers", LOAD_SUN, 5, IS_NOISY, 1, 0, 1},
+    {"noisy peers", LOAD_SUN, 5, IS_NOISY, 0, 0, 0},
+    {"dead with standby power", LOAD_SUN, 5, HAS_STANDBY, 1, 0, 1},
+    {"one of four runs alone", LOAD_SUN, 4, 0, 3, 0, 3},
+    {"loads without a rest", LOAD_ALWAYS, 4, 0, 1, 0, 1},
+    {"a state", LOAD_STATE, 4, 0, 1, 0, 0},
+    {"a brake", LOAD_BRAKE, 4, 0, 1, 0, 0},
     {"two are one disagreement", LOAD_SUN, 2, 0, 1, 0.5, 1},
     {"energy counters", LOAD_SUN, 4, IS_COUNTER, 1, 0.5, 1},
     {"counters on change", LOAD_SUN, 4, IS_COUNTER | IS_HELD, 1, 0, 1},
@@ -84,9 +103,16 @@ static double find_load(unsigned machine, double weather) {
     if (row->load == LOAD_WEATHER) {
         return sun + weather - 0.5;
     }
+    if (row->load == LOAD_ALWAYS) {
+        return 0.4 + weather;
+    }
+    if (row->load == LOAD_BRAKE) {
+        return hour < 6 || hour > 9 || fleet.hour % 4 == machine ? 0.4 + weather
+                                                                 : 0;
+    }
     if (row->load != LOAD_SUN) {
         return hour >= 6 && hour < 18 &&
-               (row->load == LOAD_SHIFT || draw() < 0.8);
+               (row->load != LOAD_OWN_SHIFT || draw() < 0.8);
     }
     if ((row->traits & FAILS_OFTEN) != 0 && machine == 0 && hour == 12 &&
         fleet.hour / 24 % 2 == 1) {
@@ -108,6 +134,9 @@ static void put_reading(unsigned machine, double value) {
     struct sensor_hour hour = {.count = 1, .first_s = 3000, .last_s = 3000};
 
     fleet.sensors[machine].end_s = time_s + 3600;
+    value *= (traits & IS_NOISY) != 0 ? 0.7 + 0.6 * draw() : 1;
+    value += (traits & HAS_STANDBY) != 0 ? 10 + 4 * draw() : 0;
+    value = fleet.row->load == LOAD_STATE ? value > 0 : value;
     fleet.totals[machine] += value;
     value = (traits & IS_COUNTER) != 0 ? fleet.totals[machine] : value;
     hour.sum = hour.last =
@@ -146,7 +175,7 @@ static unsigned run_until(int64_t end, double share) {
     return count;
 }
 
-static void begin(const struct fleet_case *row) {
+static void start(const struct fleet_case *row) {
     memset(&fleet, 0, sizeof fleet);
     fleet.row = row;
     fleet.seed = 1;
@@ -156,6 +185,10 @@ static void begin(const struct fleet_case *row) {
             .is_counter = (row->traits & IS_COUNTER) != 0,
             .is_held = (row->traits & IS_HELD) != 0};
     }
+}
+
+static void begin(const struct fleet_case *row) {
+    start(row);
     assert_int_equal(run_until(FAULT_HOUR, 1), 0);
 }
 
@@ -209,10 +242,107 @@ static void a_fault_is_stored_with_its_model(void **state) {
     end();
 }
 
+/* The last hour of this fault has nearly the usual output. */
+static void the_worst_hour_is_quoted(void **state) {
+    char text[WITNESS_TEXT_SIZE];
+
+    (void)state;
+    begin(&cases[0]);
+    assert_int_equal(run_until(FAULT_HOUR + 1, 0.5), 1);
+    assert_int_equal(run_until(FAULT_HOUR + 2, 0), 1);
+    assert_int_equal(run_until(FAULT_HOUR + 3, 0.7), 1);
+    witness_fault_describe(&fleet.faults.list.items[0], text);
+    assert_non_null(strstr(text, "reads 0 while 7 peers read about "));
+    assert_int_equal(run_until(FAULT_HOUR + 4, 1), 0);
+    assert_int_equal(run_until(FAULT_HOUR + 5, 0), 1);
+    assert_int_equal(fleet.faults.list.items[0].from_s,
+                     START_S + (FAULT_HOUR + 4) * 3600);
+    end();
+}
+
+/* Release 0.7 stored no shares above the prediction. */
+static void a_fault_of_an_earlier_release_continues(void **state) {
+    char line[500];
+    struct witness_fault fault;
+
+    (void)state;
+    begin(&cases[0]);
+    (void)snprintf(line, sizeof line,
+                   "0000000000000001 from=%lld end=0 last=%lld value=0 "
+                   "peer_value=900 expected=750 working=2 counter=0 stopped=1 "
+                   "peak=950 error=0.05 headroom=118.75 shares=%s%s "
+                   "peers=0000000000000002:0.8333,0000000000000003:0.7143",
+                   (long long)START_S + FAULT_HOUR * 3600,
+                   (long long)START_S + FAULT_HOUR * 3600,
+                   "99,99,99,99,99,99,99,99,99,99,99,99,",
+                   "99,99,99,99,99,99,99,99,99,99,99,99");
+    assert_true(witness_fault_parse(line, &fault));
+    assert_int_equal(witness_faults_put(&fleet.faults, &fault), 0);
+    assert_int_equal(run_until(FAULT_HOUR + 20 * 24, 0), 1);
+    assert_int_equal(fleet.faults.list.items[0].from_s, fault.from_s);
+    assert_int_equal(run_until(fleet.hour + 1, 1), 0);
+    end();
+}
+
+/* Runs four levels for some hours. Level 0 is `offset` tenths too high. */
+static unsigned run_levels(int hours, double offset, bool is_vane) {
+    for (int64_t last = fleet.hour + hours; fleet.hour < last; fleet.hour++) {
+        double day = (double)fleet.hour / 24;
+        double wind = 200 + 90 * sin(day * 2.1) + 40 * sin(day * 7.3);
+
+        for (unsigned i = 0; i < 4; i++) {
+            double own = i == 0 ? offset : 0;
+
+            fleet.members[i].is_level = true;
+            fleet.sensors[i].quantity = "q";
+            put_reading(
+                i, is_vane ? fmod((offset > 0 ? 358 : wind) + own + draw(), 360)
+                           : 10000 + 1000 * sin(day * 6.2832) + 3 * wind +
+                                 100 * draw() + own);
+        }
+    }
+    return run_until(fleet.hour, 1);
+}
+
+static const struct fleet_case levels = {"", LOAD_SUN, 4, 0, 0, 0, 0};
+
+static void an_offset_lasts_until_its_repair(void **state) {
+    char text[WITNESS_TEXT_SIZE];
+
+    (void)state;
+    start(&levels);
+    assert_int_equal(run_levels(FAULT_HOUR, 0, false), 0);
+    assert_int_equal(run_levels(5, -4000, false), 1);
+    witness_fault_describe(&fleet.faults.list.items[0], text);
+    assert_non_null(strstr(text, " lower than on the days before, unlike "));
+    assert_null(strstr(text, "e+"));
+    for (int i = 0; i < 20; i++) {
+        assert_int_equal(run_levels(23, -4000, false), 1);
+    }
+    for (int i = 0; i < 16; i++) {
+        assert_int_equal(run_levels(8, 0, false), 0);
+    }
+    end();
+}
+
+static void a_vane_may_turn_through_north(void **state) {
+    (void)state;
+    start(&levels);
+    assert_int_equal(run_levels(FAULT_HOUR, 0, true), 0);
+    for (int i = 0; i < 20; i++) {
+        assert_int_equal(run_levels(7, 3, true), 0);
+    }
+    end();
+}
+
 int main(void) {
     static struct rows rows;
 
     ROWS_TABLE(&rows, reports_the_machines_that_are_behind, cases);
     ROWS_TEST(&rows, a_fault_is_stored_with_its_model);
+    ROWS_TEST(&rows, the_worst_hour_is_quoted);
+    ROWS_TEST(&rows, a_fault_of_an_earlier_release_continues);
+    ROWS_TEST(&rows, an_offset_lasts_until_its_repair);
+    ROWS_TEST(&rows, a_vane_may_turn_through_north);
     return rows_run("recorder_witness", &rows);
 }

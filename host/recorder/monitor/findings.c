@@ -5,6 +5,7 @@
  */
 #include "recorder_monitor_private.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -111,11 +112,53 @@ static int compare_focus(struct sensor_focus *focus, struct watcher *watcher) {
     return QRES_OK;
 }
 
+/* How far the mean of its last day is from its median. */
+static double measure_last_day(const struct watcher *watcher, size_t sensor) {
+    const struct watch_post *post = &watcher->posts[sensor];
+    double mean = 0;
+    double count = 0;
+
+    for (size_t hour = watcher->hour_count - WITNESS_DAY_HOURS;
+         hour < watcher->hour_count; hour++) {
+        if (post->means[hour] != SENSOR_NONE) {
+            mean +=
+                ((double)post->means[hour] - (double)post->view.middle - mean) /
+                ++count;
+        }
+    }
+    return sensor_value(&watcher->sensors[sensor], mean / 16);
+}
+
+/* The rooms of an unheated house do not all cool by the same amount. */
+static bool is_ordinary_offset(const struct watcher *watcher,
+                               const struct witness_memo *memo,
+                               const struct watch_event *event) {
+    const struct witness_model *model = &memo->model;
+    const double size = fmax(fabs(event->by), fabs(event->by_last));
+    const double own = measure_last_day(watcher, event->sensor);
+    bool is_shared = false;
+    bool peers_differ = model->peer_count < 2;
+
+    for (size_t i = 0; i < model->peer_count; i++) {
+        double other = measure_last_day(watcher, model->peers[i]);
+
+        is_shared |= fabs(own) > 4 * (double)memo->departure &&
+                     (double)model->gains[i] * other / own > 0.5;
+        peers_differ |=
+            fabs(other - measure_last_day(watcher, model->peers[0])) >
+            size / 10;
+    }
+    if (watcher->posts[event->sensor].method == WATCH_NEIGHBOURS) {
+        return is_shared && size < fabs(own) / 3 && peers_differ;
+    }
+    return is_shared || size < 2 * (double)memo->departure;
+}
+
 static bool applies_to(const struct watch_event *event,
-                       const struct shift_group *group,
+                       const struct watcher *watcher,
                        const struct reviewed_sensor *sensor) {
-    const struct watch_post *post = &group->watcher->posts[event->sensor];
-    bool has_neighbours = post->method == WATCH_NEIGHBOURS;
+    const struct watch_post *post = &watcher->posts[event->sensor];
+    const struct witness_memo *memo = &sensor->saved.witness;
 
     if (event->kind == WATCH_MISSING) {
         return true;
@@ -126,12 +169,16 @@ static bool applies_to(const struct watch_event *event,
     if (event->kind == WATCH_STILL) {
         return true;
     }
+    /* The estimates take north for a jump, and a stop for an offset. */
+    if (memo->kind == WITNESS_ANGLE || memo->fault_s > event->from_s) {
+        return false;
+    }
     /* The use of power or light is a fault only beside very similar sensors. */
     if (post->view.is_amount) {
-        return has_neighbours && !sensor->is_held;
+        return post->method == WATCH_NEIGHBOURS && !sensor->is_held;
     }
-    return sensor->role == ROLE_LEVEL &&
-           !shift_explains(group, &sensor->saved.shift, event);
+    return sensor->role == ROLE_LEVEL && !memo->rests &&
+           !(memo->departure > 0 && is_ordinary_offset(watcher, memo, event));
 }
 
 static int add_change(struct findings *findings, struct finding finding,
@@ -147,33 +194,28 @@ static int add_change(struct findings *findings, struct finding finding,
                : QRES_OK;
 }
 
-static int collect_faults(struct findings *findings,
-                          const struct shift_group *group,
-                          struct reviewed_sensor *const *sensors, size_t index,
-                          uint32_t number) {
-    const struct watcher *watcher = group->watcher;
-    const struct watch_post *post = &watcher->posts[index];
+int findings_collect(struct findings *findings, const struct watcher *watcher,
+                     struct reviewed_sensor *const *sensors, size_t index,
+                     uint32_t number) {
     struct reviewed_sensor *own = sensors[index];
     size_t end = watcher_first_event(watcher, index + 1);
     struct lasting_change suspect = {0};
     struct lasting_change stop = {0};
 
     own->saved.due_s = INT64_MAX;
-    own->saved.shift = (struct shift_model){0};
     if (own->role == ROLE_COUNTER) {
         RETURN_IF_ERROR(meter_check_leak(watcher, index, &suspect));
         meter_check_stop(watcher, sensors, index, &stop);
-    } else if (own->role == ROLE_LEVEL && !post->view.is_amount) {
-        shift_check(group, index, &own->saved.shift, &suspect);
     }
     for (size_t i = watcher_first_event(watcher, index); i < end; i++) {
         const struct watch_event *event = &watcher->events.items[i];
 
-        if (event->to_s == WATCH_LASTS && applies_to(event, group, own)) {
+        if (event->to_s == WATCH_LASTS && applies_to(event, watcher, own)) {
             RETURN_IF_ERROR(add_event(findings, watcher, event, number));
             if (event->kind != WATCH_MISSING || !own->is_held) {
                 suspect = (struct lasting_change){0}; /* the event says more */
-                own->saved.shift.limit = 0;
+                own->saved.witness.is_skipped =
+                    own->saved.witness.kind == WITNESS_LEVEL;
             }
         }
     }
@@ -185,21 +227,6 @@ static int collect_faults(struct findings *findings,
                       &stop, &own->saved);
 }
 
-static int judge_sensors(struct findings *findings, struct watcher *watcher,
-                         const uint32_t *numbers,
-                         struct reviewed_sensor *const *sensors) {
-    struct shift_group group;
-    int result = QRES_OK;
-
-    RETURN_IF_ERROR(watcher_judge(watcher));
-    RETURN_IF_ERROR(shift_group_open(&group, watcher, sensors));
-    for (size_t i = 0; i < watcher->sensor_count && result == QRES_OK; i++) {
-        result = collect_faults(findings, &group, sensors, i, numbers[i]);
-    }
-    shift_group_close(&group);
-    return result;
-}
-
 static int resume_sensors(struct watcher *watcher,
                           struct reviewed_sensor *const *sensors) {
     struct watch_memo *memos[COLUMN_GROUP_MAX] = {NULL};
@@ -209,8 +236,7 @@ static int resume_sensors(struct watcher *watcher,
     }
     RETURN_IF_ERROR(watcher_resume(watcher, memos));
     for (size_t i = 0; i < watcher->sensor_count; i++) {
-        if (watcher->sensors[i].last_s >= sensors[i]->saved.due_s ||
-            shift_is_possible(watcher, sensors, i)) {
+        if (watcher->sensors[i].last_s >= sensors[i]->saved.due_s) {
             return QRES_E_STATE;
         }
     }
@@ -218,7 +244,6 @@ static int resume_sensors(struct watcher *watcher,
 }
 
 int findings_compare(struct findings *findings, struct watcher *watcher,
-                     const uint32_t *numbers,
                      struct reviewed_sensor *const *sensors, bool is_resumed) {
     size_t first = (size_t)((watcher->clock.start_s - findings->clock.start_s) /
                             findings->clock.hour_s);
@@ -226,9 +251,8 @@ int findings_compare(struct findings *findings, struct watcher *watcher,
     if (findings->focus != NULL) {
         return compare_focus(findings->focus, watcher);
     }
-    RETURN_IF_ERROR(is_resumed
-                        ? resume_sensors(watcher, sensors)
-                        : judge_sensors(findings, watcher, numbers, sensors));
+    RETURN_IF_ERROR(is_resumed ? resume_sensors(watcher, sensors)
+                               : watcher_judge(watcher));
     for (size_t i = 0; i < watcher->sensor_count; i++) {
         RETURN_IF_ERROR(note_hours(findings, &watcher->sensors[i], first));
     }

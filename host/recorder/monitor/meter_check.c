@@ -146,12 +146,16 @@ int meter_check_leak(const struct watcher *watcher, size_t index,
                      (int64_t)(first + count - run + 1) * HOUR_SECONDS;
     change->due_s = change->from_s + (LEAK_HOURS - 2) * (int64_t)HOUR_SECONDS;
     if (is_leak) {
-        (void)snprintf(change->text, sizeof change->text,
-                       "consumption has not fallen below %.3g per hour, "
-                       "although it usually falls to %.3g or less; check for a "
-                       "leak or a device that was left on",
-                       sensor_value(sensor, rate),
-                       sensor_value(sensor, usual.base));
+        char texts[2][WITNESS_NUMBER_SIZE];
+
+        rate = sensor_value(sensor, rate);
+        (void)snprintf(
+            change->text, sizeof change->text,
+            "consumption has not fallen below %s per hour, "
+            "although it usually falls to %s or less; check for a "
+            "leak or a device that was left on",
+            witness_format(rate, rate, texts[0]),
+            witness_format(sensor_value(sensor, usual.base), rate, texts[1]));
     }
     return QRES_OK;
 }

@@ -337,12 +337,15 @@ struct findings {
 };
 
 /*
- * Judges the sensors of a watcher, which the caller frees. `numbers` has the
- * caller's number of each. With `is_resumed`, it acts as watcher_resume().
+ * Judges the sensors of a watcher, which the caller frees. With `is_resumed`,
+ * it acts as watcher_resume().
  */
 int findings_compare(struct findings *findings, struct watcher *watcher,
-                     const uint32_t *numbers,
                      struct reviewed_sensor *const *sensors, bool is_resumed);
+/* Adds the faults of one of them, after witness_check() without resuming. */
+int findings_collect(struct findings *findings, const struct watcher *watcher,
+                     struct reviewed_sensor *const *sensors, size_t index,
+                     uint32_t number);
 int findings_add(struct findings *findings, struct finding finding,
                  struct qres_cell details);
 /* After the last group: drops uncertain ones, and sorts by sensor and time. */
@@ -364,41 +367,6 @@ int meter_check_leak(const struct watcher *watcher, size_t index,
 void meter_check_stop(const struct watcher *watcher,
                       struct reviewed_sensor *const *sensors, size_t index,
                       struct lasting_change *change);
-
-/* ==== Shift check (shift_check.c) ========================================= */
-
-#define SHIFT_DAY_HOURS 24
-#define SHIFT_PEER_MAX  3
-
-/* A level is a mean above the sensor's middle, in sixteenths of its step. */
-struct shift_model {
-    float usual[SHIFT_DAY_HOURS]; /* levels for the current day */
-    float gains[SHIFT_PEER_MAX];
-    float mean;                          /* size of its departures */
-    float limit;                         /* of a departure; 0: not checked */
-    uint8_t sensors[1 + SHIFT_PEER_MAX]; /* its own index, then its peers' */
-    uint8_t peer_count;
-};
-
-struct shift_group {
-    const struct watcher *watcher;
-    float *levels;     /* [sensor][hour]; NaN: unknown */
-    float *departures; /* [hour][sensor]; 0: unknown */
-};
-
-/* Returns 0 or QRES_E_MEMORY. */
-int shift_group_open(struct shift_group *group, const struct watcher *watcher,
-                     struct reviewed_sensor *const *sensors);
-void shift_group_close(struct shift_group *group);
-void shift_check(const struct shift_group *group, size_t sensor,
-                 struct shift_model *model, struct lasting_change *change);
-/* Whether ordinary conditions explain a `suspect` event of its sensor. */
-bool shift_explains(const struct shift_group *group,
-                    const struct shift_model *model,
-                    const struct watch_event *event);
-/* After watcher_resume(): whether the latest hour exceeds the saved limit. */
-bool shift_is_possible(const struct watcher *today,
-                       struct reviewed_sensor *const *sensors, size_t index);
 
 /* ==== Gauge names (gauge.c) =============================================== */
 
@@ -493,7 +461,6 @@ struct reviewed_device {
 
 struct saved_sensor {
     struct watch_memo memo;
-    struct shift_model shift;
     struct witness_memo witness;
     int64_t due_s;       /* the earliest of its lasting_change results */
     int64_t end_s;       /* of its device */

@@ -11,6 +11,8 @@
  */
 #include "recorder_monitor_private.h"
 
+#include <math.h>
+
 #include "analysis_hourly.h"
 #include "qres/hash.h"
 #include "query_time.h"
@@ -194,19 +196,30 @@ static int hear_witnesses(struct sensor_review *review,
             .morning = &sensors[i]->saved.memo.morning,
             .is_ignored = sensors[i]->role == ROLE_IGNORED,
             .is_counter = sensors[i]->role == ROLE_COUNTER,
+            .is_level = sensors[i]->role == ROLE_LEVEL &&
+                        !watcher->posts[i].view.is_amount,
             .is_held = sensors[i]->is_held};
     }
     return witness_check(&group);
 }
 
-/* It replaces a finding of the slower checks, which has the same key. */
-static int add_witnessed(struct findings *findings, uint32_t sensor,
+/*
+ * The fault of an output replaces a finding of the slower checks, which has the
+ * same key. For a level, any other finding says more.
+ */
+static int add_witnessed(struct sensor_review *review, uint32_t sensor,
                          const struct witness_fault *fault) {
+    struct findings *findings = review->findings;
     char text[WITNESS_TEXT_SIZE];
 
     for (size_t i = findings->list.count; i-- > 0;) {
         struct finding *other = &findings->list.items[i];
 
+        if (other->sensor == sensor && !(fabsf(fault->model.peak) > 0) &&
+            (other->kind != WATCH_MISSING ||
+             !review->sensors.items[sensor].is_held)) {
+            return QRES_OK;
+        }
         if (other->sensor == sensor && other->kind == WATCH_SUSPECT) {
             free(other->details);
             *other = findings->list.items[--findings->list.count];
@@ -241,7 +254,7 @@ static int report_witnessed(struct sensor_review *review) {
         }
         fault->is_kept = fault->end_s == 0 || fault->end_s > oldest_s;
         if (fault->end_s == 0) {
-            RETURN_IF_ERROR(add_witnessed(review->findings, number, fault));
+            RETURN_IF_ERROR(add_witnessed(review, number, fault));
         }
     }
     if (path != NULL && review->damage.result == QRES_OK &&
@@ -396,7 +409,6 @@ static int compare_group(struct sensor_review *review, size_t first,
         (size_t)((review->today_s - watcher.clock.start_s) / QUERY_DAY_S);
     struct reviewed_sensor *sensors[COLUMN_GROUP_MAX] = {NULL};
     char *texts[COLUMN_GROUP_MAX][2] = {{NULL}};
-    uint32_t numbers[COLUMN_GROUP_MAX] = {0};
     bool is_brief = reads_today(review);
     int result = QRES_OK;
 
@@ -404,14 +416,13 @@ static int compare_group(struct sensor_review *review, size_t first,
         watcher.clock.start_s = review->today_s - QUERY_DAY_S;
     }
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
-        numbers[i] = members[i].number;
-        sensors[i] = &review->sensors.items[numbers[i]];
+        sensors[i] = &review->sensors.items[members[i].number];
         result = unpack_member(review, &members[i], &watcher.clock,
                                &review->group[i], texts[i]);
     }
     if (result == QRES_OK) {
-        result = findings_compare(review->findings, &watcher, numbers, sensors,
-                                  is_brief);
+        result =
+            findings_compare(review->findings, &watcher, sensors, is_brief);
     }
     if (result == QRES_OK && review->findings->focus == NULL) {
         result = hear_witnesses(review, &watcher, sensors);
@@ -419,7 +430,11 @@ static int compare_group(struct sensor_review *review, size_t first,
     for (size_t i = 0; i < count; i++) {
         if (result == QRES_OK && !is_brief && review->findings->focus == NULL) {
             watcher_remember(&watcher, i, day, &sensors[i]->saved.memo);
+            result = findings_collect(review->findings, &watcher, sensors, i,
+                                      members[i].number);
         }
+    }
+    for (size_t i = 0; i < count; i++) {
         free(texts[i][0]);
         free(texts[i][1]);
     }

@@ -1,7 +1,7 @@
 /*
  * witness_faults.c: keeps the faults of the witness check, with their models.
  *
- * Module: recorder/monitor. Spec: spec/sensor_check.md 4.4.
+ * Module: recorder/monitor. Spec: spec/sensor_check.md 4.2.
  *
  * A fault can outlast the rows from which its model was learned. A new model
  * would take it for normal, so the original one is stored until the fault ends.
@@ -43,6 +43,11 @@ struct witness_fault *witness_faults_find(const struct witness_faults *faults,
     return at < faults->list.count && faults->list.items[at].series == series
                ? &faults->list.items[at]
                : NULL;
+}
+
+bool witness_fault_covers(const struct witness_fault *fault, int64_t time_s) {
+    return fault != NULL && time_s >= fault->from_s &&
+           (fault->end_s == 0 || time_s < fault->end_s);
 }
 
 int witness_faults_put(struct witness_faults *faults,
@@ -102,7 +107,8 @@ static int64_t read_time(const char *line, const char *name, bool *is_valid) {
 
 bool witness_fault_parse(const char *line, struct witness_fault *fault) {
     struct witness_model *model = &fault->model;
-    const char *shares = find_field(line, "shares");
+    const char *lows = find_field(line, "shares");
+    const char *highs = find_field(line, "high_shares");
     const char *peers = find_field(line, "peers");
     char *end;
     bool is_valid = true;
@@ -116,14 +122,18 @@ bool witness_fault_parse(const char *line, struct witness_fault *fault) {
     fault->peer_value = read_value(line, "peer_value", &is_valid);
     fault->expected = read_value(line, "expected", &is_valid);
     fault->working_count =
-        (unsigned)read_number(line, "working", 1, WITNESS_PEER_MAX, &is_valid);
+        (unsigned)read_number(line, "working", 0, WITNESS_PEER_MAX, &is_valid);
     fault->is_counter = read_number(line, "counter", 0, 1, &is_valid) > 0;
     fault->has_stopped = read_number(line, "stopped", 0, 1, &is_valid) > 0;
     model->peak = read_value(line, "peak", &is_valid);
     model->error = (float)read_number(line, "error", 0.001, 1, &is_valid);
     model->headroom = (float)read_number(line, "headroom", 0, 1e30, &is_valid);
     for (size_t i = 0; i < WITNESS_DAY_HOURS; i++) {
-        model->shares[i] = (uint8_t)take_number(&shares, 0, 100, &is_valid);
+        model->low_shares[i] = (uint8_t)take_number(&lows, 0, 100, &is_valid);
+        /* Release 0.7 has only faults below the prediction, and omits these. */
+        model->high_shares[i] =
+            *highs != '\0' ? (uint8_t)take_number(&highs, 0, 255, &is_valid)
+                           : 100;
     }
     while (model->peer_count < WITNESS_PEER_MAX) {
         uint64_t peer = strtoull(peers, &end, 16);
@@ -176,7 +186,12 @@ static int format_fault(const struct witness_fault *fault,
         (double)model->headroom));
     for (size_t i = 0; i < WITNESS_DAY_HOURS; i++) {
         RETURN_IF_ERROR(state_file_print(
-            line, "%s%d", i == 0 ? " shares=" : ",", model->shares[i]));
+            line, "%s%d", i == 0 ? " shares=" : ",", model->low_shares[i]));
+    }
+    for (size_t i = 0; i < WITNESS_DAY_HOURS; i++) {
+        RETURN_IF_ERROR(state_file_print(line, "%s%d",
+                                         i == 0 ? " high_shares=" : ",",
+                                         model->high_shares[i]));
     }
     for (size_t i = 0; i < model->peer_count; i++) {
         RETURN_IF_ERROR(state_file_print(
@@ -212,30 +227,41 @@ int witness_faults_save(const struct witness_faults *faults, const char *path,
 
 /* ---- messages ----------------------------------------------------------- */
 
-/* With the digits that show three of `scale`, and no exponent. */
-static const char *format_value(float value, float scale, char out[48]) {
-    float size = fabsf(scale);
+const char *witness_format(double value, double scale,
+                           char out[WITNESS_NUMBER_SIZE]) {
     int decimals = 0;
 
-    while (size < 100 && decimals < 6) {
-        size *= 10;
+    for (double size = fabs(scale); size < 100 && decimals < 6; size *= 10) {
         decimals++;
     }
-    if (fabsf(value) > 0) {
-        (void)snprintf(out, 48, "%.*f", decimals, (double)value);
-        return out;
-    }
-    return "0";
+    (void)snprintf(out, WITNESS_NUMBER_SIZE, "%.*f", decimals, value);
+    return fabs(strtod(out, NULL)) > 0 ? out : "0";
+}
+
+static const char *format_value(float value, float scale, char *out) {
+    return witness_format((double)value, (double)scale, out);
 }
 
 void witness_fault_describe(const struct witness_fault *fault,
                             char text[WITNESS_TEXT_SIZE]) {
-    char numbers[3][48];
+    char numbers[3][WITNESS_NUMBER_SIZE];
     char peers[48] = "its only working peer";
     bool is_lone = fault->working_count == 1;
     bool is_other_size = fabsf(fault->expected - fault->peer_value) >
                          0.1f * fabsf(fault->expected);
 
+    if (!(fabsf(fault->model.peak) > 0)) {
+        float size = fault->value - fault->expected;
+
+        (void)snprintf(text, WITNESS_TEXT_SIZE,
+                       "reads %s, which is %s %s than on the days before%s",
+                       format_value(fault->value, size, numbers[0]),
+                       format_value(fabsf(size), size, numbers[1]),
+                       size < 0 ? "lower" : "higher",
+                       fault->working_count != 0 ? ", unlike related sensors"
+                                                 : "");
+        return;
+    }
     if (!is_lone) {
         (void)snprintf(peers, sizeof peers, "%u peers", fault->working_count);
     }
