@@ -9,7 +9,7 @@ import signal
 import sys
 from urllib.parse import urlencode
 
-from harness import NAMES, ROOT, run_program
+from harness import NAMES, NOON, ROOT, run_program
 from tap import run
 from test_dashboard_settings import ask, events, listed, preview, problems, save
 from test_failing_targets import MINUTE, Web, make_site
@@ -111,6 +111,40 @@ def an_edit_that_still_holds_keeps_the_alert(site):
     report(site, 1)
     assert rule_events(hook) == [("firing", "warm"), ("recovered", "last")], site.log
     assert hook.accepted[0]["alert_id"] == hook.accepted[-1]["alert_id"]
+
+
+def an_edit_keeps_the_start_that_another_limit_would_move(site):
+    hook = Web()
+    restart(site, [], *hook.options)
+    save(site, "warm", "m:v > 5")
+    for value in 1, 4, 6, 9, 9:
+        report(site, value)
+        site.wait(MINUTE)
+    first = acknowledge(site)
+    for expression in "m:v > 3", "m:v > 7", "m:v > 3 for 1m", "m:v > 7 for 1m":
+        save(site, "warm", expression, replaces="warm")
+        site.wait(20, 1)
+        assert_kept(site, first, "warm")
+        site.write(f"m,d=a v=9 {int(site.now_s - 30) * 10**9}")
+        report(site, 9)
+        site.write(f"m,d=a v=9 {int(site.now_s - 40) * 10**9}")
+        site.wait(2 * MINUTE)
+        assert_kept(site, first, "warm")
+        restart(site, [], *hook.options)
+        site.wait(20, 1)
+        assert_kept(site, first, "warm")
+    assert rule_events(hook) == [("firing", "warm")], site.log
+
+
+def a_renamed_rule_still_stands_for_an_alarm(site):
+    hook = Web()
+    restart(site, [], *hook.options)
+    save(site, "wet", "m:water_leak = true")
+    site.write("m water_leak=false")
+    save(site, "flood", "m:water_leak = true", replaces="wet")
+    site.write("m water_leak=true")
+    site.wait(MINUTE)
+    assert events(hook) == [("firing", "flood")], site.log
 
 
 def an_edit_that_no_longer_holds_ends_the_alert(site):
@@ -280,6 +314,20 @@ def a_selector_that_has_run_as_a_value_is_reported(site):
     assert rule_events(hook) == [("firing", "odd")]
 
 
+def a_rule_that_has_run_without_a_series_is_not_new(site):
+    line = "--rule=odd: m:v = error:low"
+    restart(site, ['odd: m:v = "error:low"'])
+    site.wait(7 * 60 * MINUTE, 60 * MINUTE)
+    site.stop()
+    assert try_start(site, "--stdin", "m", line).returncode == 2
+    # An earlier release accepted the value without its quotes.
+    journal = site.state / "alerts/journal"
+    journal.write_bytes(journal.read_bytes() + (
+        f"unprotected\t1\t{NOON}\t-\t{NOON}\trecorder\trule:odd\t"
+        'the rule "odd: m:v = error:low" cannot fire\n').encode())
+    assert try_start(site, "--stdin", "m", line).returncode == 0
+
+
 def an_entity_id_of_several_domains_is_refused(site):
     hook, ambiguous = Web(), "*:value{entity_id=door} = 1"
     restart(site, [f"file: {ambiguous}"], *hook.options)
@@ -349,6 +397,8 @@ CASES = [
     saved_rules_run_under_any_settings,
     a_recorder_whose_rows_would_go_unchecked_is_refused,
     an_edit_that_still_holds_keeps_the_alert,
+    an_edit_keeps_the_start_that_another_limit_would_move,
+    a_renamed_rule_still_stands_for_an_alarm,
     an_edit_that_no_longer_holds_ends_the_alert,
     a_new_rule_can_take_a_former_name,
     the_configuration_can_be_edited_too,
@@ -359,6 +409,7 @@ CASES = [
     a_rule_can_select_exactly_one_device,
     a_selector_is_refused_as_a_value,
     a_selector_that_has_run_as_a_value_is_reported,
+    a_rule_that_has_run_without_a_series_is_not_new,
     an_entity_id_of_several_domains_is_refused,
     the_continuous_queries_of_the_guide_fire_and_recover,
     a_saved_rule_checks_all_its_series,

@@ -194,10 +194,14 @@ void alert_list_visit_key(struct alert_list *list, const struct alert_key *key,
 /* Whether the list may have lost an alert of this rule that ended then. */
 bool alert_list_may_lack(const struct alert_list *list,
                          const struct alert_key *key, int64_t end_s);
+void alert_list_free(struct alert_list *list);
 
 /* ==== Alert journal (alert_journal.c) ===================================== */
 
 /* The file STATE/alerts/journal. Spec: spec/alerts.md. */
+
+/* Adds the valid records to `list`. */
+void alert_journal_read(const char *state, struct alert_list *list);
 
 /* What a writer knows about the file. Zeroed is a start. */
 struct alert_journal {

@@ -34,7 +34,6 @@ void alert_list_drop(struct alert_list *list, const struct name_table *names,
 
 /* Like `discarded_s`, but also for a journal that does not record it. */
 int64_t alert_list_discarded_s(const struct alert_list *list);
-void alert_list_free(struct alert_list *list);
 
 /* ==== Alert journal (alert_journal.c) ===================================== */
 
@@ -52,8 +51,6 @@ static inline const char *alert_line_rest(const char *line, const char *start) {
 /* Expands the line at `*at`, and moves past it. False if it is invalid. */
 bool alert_journal_line(struct qres_cell file, size_t *at,
                         char line[ALERT_RECORD_SIZE]);
-/* Adds the valid records to `list`. */
-void alert_journal_read(const char *state, struct alert_list *list);
 /* Appends records. Blocks. False on failure. */
 bool alert_journal_append(struct alert_journal *journal, const char *state,
                           const struct qres_buffer *records, bool needs_sync);

@@ -74,6 +74,9 @@ struct hook_quota {
     unsigned count;
 };
 
+/* For report_rule(): the node of any rule that fires for the series. */
+#define HOOK_ANY_RULE UINT64_MAX
+
 struct hook {
     uv_loop_t *loop;
     /* The notification queue; NULL without targets. */

@@ -12,7 +12,7 @@
 
 #include "number_format.h"
 #include "recorder_alerts.h"
-#include "settings.h"
+#include "rule_report.h"
 #include "text_csv.h"
 
 #define CONSTANT_S      86400
@@ -37,18 +37,10 @@ int state_of_word(struct qres_cell word) {
 
 /* A rule that fires for the series has told those whom its author chose. */
 static bool has_firing_rule(struct hook *hook, struct alert_key key) {
-    const struct settings *settings = hook->names.settings;
+    struct rule_report report;
 
-    key.kind = ALERT_RULE;
-    for (const struct rule_setting *rule = settings != NULL ? settings->rules
-                                                            : NULL;
-         rule != NULL; rule = rule->next) {
-        key.node = alert_hash(0, rule->name);
-        if (alert_list_find(&hook->alerts.list, &key) != NULL) {
-            return true;
-        }
-    }
-    return false;
+    key.node = HOOK_ANY_RULE;
+    return hook->rules != NULL && hook->report_rule(hook->rules, &key, &report);
 }
 
 static void report_state(const struct row_check *check,

@@ -263,7 +263,8 @@ bool rule_set_report(struct rule_set *set, const struct alert_key *key,
             *report = rule_readings_report(set, series);
             return true;
         }
-        if (key->node == series->node && series->phase == RULE_FIRING) {
+        if ((key->node == series->node || key->node == HOOK_ANY_RULE) &&
+            series->phase == RULE_FIRING) {
             *report = report_phase(set, series);
             report->is_reported = series->is_reported;
             return true;

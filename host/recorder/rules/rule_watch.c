@@ -389,15 +389,36 @@ const char *rule_find_refusal(const struct rule_setting *setting,
     return rule_find_warning(&rule, out);
 }
 
+struct quotation_search {
+    char quotation[QUOTATION_SIZE];
+    bool is_found;
+};
+
+static void seek_quotation(void *context, struct alert *alert) {
+    struct quotation_search *search = context;
+
+    search->is_found |=
+        alert->key.kind == ALERT_UNPROTECTED &&
+        strncmp(alert->text, search->quotation, strlen(search->quotation)) == 0;
+}
+
+/* A rule that has run has series, or else an alert that it cannot fire. */
 static bool has_run(const struct rule_state *saved,
-                    const struct rule_setting *setting) {
+                    const struct rule_setting *setting, const char *state) {
+    struct quotation_search search = {0};
+    struct alert_list alerts = {0};
+
     for (size_t i = 0; i < saved->series.count; i++) {
         if (rule_state_subject(saved, &saved->series.items[i]).fingerprint ==
             setting->fingerprint) {
             return true;
         }
     }
-    return false;
+    (void)quote_rule(&(struct rule){.setting = setting}, search.quotation);
+    alert_journal_read(state, &alerts);
+    alert_list_visit_active(&alerts, seek_quotation, &search);
+    alert_list_free(&alerts);
+    return search.is_found;
 }
 
 bool rule_watch_vet(const struct settings *settings, const char *state,
@@ -415,8 +436,9 @@ bool rule_watch_vet(const struct settings *settings, const char *state,
         if (saved.series.count == 0) {
             rule_set_read_state(&saved, STATE_PATH(RULE_STATE_PATH, state));
         }
-        refusal =
-            has_run(&saved, rule) ? NULL : rule_find_refusal(rule, state, text);
+        refusal = has_run(&saved, rule, state)
+                      ? NULL
+                      : rule_find_refusal(rule, state, text);
         if (refusal != NULL) {
             (void)snprintf(reason, reason_size, "invalid rule %s: %s",
                            rule->name, refusal);
