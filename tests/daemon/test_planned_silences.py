@@ -108,6 +108,23 @@ def automatic_alerts_are_covered_and_sent_at_the_end(site):
     site.expect(300.2, "d=a")
 
 
+def the_only_device_of_a_stream_is_covered(site):
+    site.begin(notify="incidents")
+    plan(site, 60, 300, selector="k{d=a}")
+    for minute in range(1, 70):
+        site.send(minute, f"k,d=a temp={20 + minute % 3}")
+    site.expect(299)
+    site.expect(300.2, "incident k")
+
+
+def a_rule_without_a_series_is_sent_at_the_end(site):
+    site.begin("gone: k:temp no data for 5m")
+    site.expect(6, "rule gone is firing")
+    plan(site, 7, 10, site="yes")
+    site.expect(9.9)
+    site.expect(10.2, "rule gone is firing")
+
+
 def a_silence_can_be_cancelled_or_ended_early(site):
     site.begin(WARM)
     future = plan(site, 10, 20, site="yes")
@@ -180,6 +197,8 @@ CASES = [
     the_whole_site_is_silent_and_overlaps_count,
     an_end_during_downtime_is_sent_at_the_start,
     automatic_alerts_are_covered_and_sent_at_the_end,
+    the_only_device_of_a_stream_is_covered,
+    a_rule_without_a_series_is_sent_at_the_end,
     a_silence_can_be_cancelled_or_ended_early,
     a_limited_token_silences_only_its_streams,
     a_doubtful_request_is_refused,

@@ -37,13 +37,18 @@ static void on_check(uv_check_t *check) {
 /* ---- changes from outside ----------------------------------------------- */
 
 void rule_set_repeat(struct rule_set *set, const struct alert_key *key) {
-    for (size_t i = 0; i < set->state.series.count; i++) {
-        struct rule_series *series = &set->state.series.items[i];
-        struct rule_subject subject = rule_state_subject(&set->state, series);
+    for (const struct rule *rule = rule_set_next(set, NULL); rule != NULL;
+         rule = rule_set_next(set, rule)) {
+        struct rule_subject subject = {rule->setting->fingerprint,
+                                       rule->setting->name, key->stream,
+                                       key->series};
+        struct rule_series *series = rule_state_find(&set->state, &subject);
 
-        if (series->rule == NULL ||
-            strcmp(rule_series_key(set, series).series, key->series) != 0 ||
-            strcmp(subject.stream, key->stream) != 0) {
+        if (series == NULL && key->series[0] == '\0') {
+            subject.series = "{}"; /* a placeholder */
+            series = rule_state_find(&set->state, &subject);
+        }
+        if (series == NULL || series->rule == NULL) {
             continue;
         }
         if (key->node == 0 && series->loss == LOSS_REPORTED) {
