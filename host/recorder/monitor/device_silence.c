@@ -272,12 +272,30 @@ static bool awaits_round(const struct device_silence *silence, int64_t now_s) {
            now_s - cadence_seen_s(&silence->all) < FIRST_ROUNDS_S;
 }
 
+/* Then the stream's own alert would report what their silences withhold. */
+static bool are_devices_silenced(const struct device_silence *silence) {
+    bool has_silenced = false;
+
+    for (uint32_t i = 0; i < silence->entries.count; i++) {
+        if (silence->entries.items[i].is_silent) {
+            continue;
+        }
+        if (!hook_is_silenced(silence->hook, device_silence_key(silence, i))) {
+            return false;
+        }
+        has_silenced = true;
+    }
+    return has_silenced &&
+           !hook_is_silenced(silence->hook,
+                             device_silence_key(silence, NAME_NONE));
+}
+
 void device_silence_check_stream(struct device_silence *silence,
                                  const struct cadence *cadence, int64_t now_s) {
     struct behaviour_table *table = silence->behaviours;
     struct silence_watch *whole = &silence->whole;
 
-    if (!is_pausing(silence, cadence, now_s)) {
+    if (!is_pausing(silence, cadence, now_s) || are_devices_silenced(silence)) {
         whole->is_due = false;
         return;
     }
