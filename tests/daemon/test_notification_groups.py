@@ -223,7 +223,7 @@ def rules_for_every_device_replace_the_outage_of_a_stream(node):
     with SteppedRecorder(BUILD, node.folder, START) as recorder:
         site = Site(recorder, node.folder)
         site.config.write_text(f"ntfy = {site.hook.url}/topic\n"
-                               "rule = lost: k:t{d=*} no data for 1h\n")
+                               "rule = lost: k:t{d=*} no data for 30m\n")
         site.start()
         for step in range(50):
             site.wait(5 * MINUTE, HOUR)
