@@ -21,8 +21,10 @@
 /* In usual errors. */
 #define SLACK 2.0f
 #define LIMIT 5.0f
-/* A shower, an open window or the sun change a level for a few hours. */
-#define LEVEL_STEP_MAX 1.25f
+/* A level must outlast the sun in a room or, if it is far, a shower. */
+#define LEVEL_STEP_MAX (LIMIT / 7.5f)
+#define FAR_STEP_MAX   (LIMIT / 2.9f)
+#define FAR            6.0f
 
 #define BUSY     0.25f /* of the peak; then a stopped output is a fault */
 #define ONSET_S  (3 * HOUR_SECONDS) /* a stop can start with a partial hour */
@@ -187,12 +189,14 @@ static void seek_start(struct trial *trial, size_t hour) {
     const float signal = witness_signal(table, model, trial->sensor, day, hour);
     const float residual = witness_residual(model, &heard, signal);
     const size_t side = residual > 0;
+    const float level_max =
+        fabsf(residual) > FAR ? FAR_STEP_MAX : LEVEL_STEP_MAX;
 
     for (size_t i = 0; i < 2 && !isnan(residual); i++) {
         float step = (i == 0 ? -residual : residual) - SLACK;
 
         trial->from[i] = trial->sums[i] > 0 ? trial->from[i] : hour;
-        trial->sums[i] += is_level(model) ? fminf(step, LEVEL_STEP_MAX) : step;
+        trial->sums[i] += is_level(model) ? fminf(step, level_max) : step;
         trial->sums[i] = fminf(fmaxf(trial->sums[i], 0), LIMIT);
     }
     if (!is_stop(model, &heard, signal) &&
