@@ -105,6 +105,24 @@ def only_a_daily_level_is_accepted_by_an_acknowledgement(site):
         assert found == counts, found
 
 
+def routine_peaks_become_usual(site):
+    """One series has them from its first day, and the other only as lone spikes."""
+    draw, step_s, last_s = random.Random(1), 300, NOON
+    start(site, "--watch-days", "0")
+    for day in range(12):
+        for hour in range(0, 24, 3):
+            times = range(last_s + step_s, NOON + day * DAY_S + hour * HOUR + 1, step_s)
+            last_s = times[-1] if times else last_s
+            lines = [f"{name} load={draw.gauss(20, 0.2) + 9 * is_peak:.1f} {at}000000000"
+                     for at in times for name, is_peak in (
+                         ("job", at % DAY_S < 2 * step_s),
+                         ("spikes", day > 3 and at % DAY_S == 0))]
+            send(site, last_s + 1)
+            site.write("\n".join(lines))
+    messages = [each["message"] for each in site.hook.accepted]
+    assert 0 < len(messages) < 10 and not any("again" in x for x in messages), messages
+
+
 def entity(name, device_class, domain="binary_sensor"):
     return lambda is_on: (
         f"{domain}.{name},domain={domain},entity_id={name} value={is_on:d},"
@@ -210,6 +228,7 @@ CASES = [
     an_incident_that_release_0_7_held_ends_once,
     a_reported_fault_never_becomes_usual,
     only_a_daily_level_is_accepted_by_an_acknowledgement,
+    routine_peaks_become_usual,
     a_declared_alarm_is_reported_each_time,
     an_alarm_in_a_table_spans_restarts,
     a_sensor_that_sends_only_its_alarm_notifies_each_time,

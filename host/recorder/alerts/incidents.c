@@ -119,10 +119,8 @@ static bool has_fault(const struct alert *alert, const char *column) {
     return strstr(alert->incident.faults, tail) != NULL;
 }
 
-static bool is_within(const struct alert *alert, int64_t time_s,
-                      int64_t slack_s) {
-    return time_s >= alert->start_s - slack_s &&
-           time_s <= alert->incident.until_s + slack_s;
+static bool is_within(const struct alert *alert, int64_t time_s) {
+    return time_s >= alert->start_s && time_s <= alert->incident.until_s;
 }
 
 static unsigned collect_kinds(const struct incident_finding *finding) {
@@ -160,23 +158,15 @@ static bool has_same_cause(const struct alert *alert,
         return true;
     }
     if (!alert_is_fault(kind)) {
-        return is_within(alert, onset_s, 0) ||
-               has_fault(alert, match->column) ||
-               (match->finding->is_stuck && is_listed &&
-                onset_s <= incident->until_s);
+        return is_within(alert, onset_s) || has_fault(alert, match->column);
     }
     if (is_outage) {
         return is_simultaneous || has_fault(alert, "") ||
-               (is_active && (is_listed || is_within(alert, onset_s, 0)));
-    }
-    if (is_listed && (incident->kinds & FAULT_KINDS) != 0) {
-        return is_active || is_simultaneous;
+               (is_active && (is_listed || is_within(alert, onset_s)));
     }
     /* Any anomaly of a column since it stopped changing has that cause. */
     return is_simultaneous ||
-           (is_listed &&
-            (kind == ALERT_SUSPECT ? is_within(alert, onset_s, DAY_S)
-                                   : onset_s <= incident->until_s + slack_s));
+           (is_listed && (is_active || onset_s <= incident->until_s + slack_s));
 }
 
 static void match_cause(void *context, struct alert *alert) {
@@ -365,7 +355,7 @@ void incident_add(struct alert_store *store,
     if (!finding->is_weak) {
         /* A column that is known to be faulty must not hide the others. */
         incident_prolong(&alert,
-                         is_within(&alert, finding->onset_s, 0)
+                         is_within(&alert, finding->onset_s)
                              ? finding->until_s
                              : incident->until_s,
                          finding->until_s - finding->onset_s);

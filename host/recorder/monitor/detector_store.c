@@ -163,7 +163,7 @@ static bool parse_record(const uint8_t *record,
                QRES_OK;
 }
 
-static bool parse_range(const uint8_t *bytes, struct usual_range *out) {
+static bool parse_range(const uint8_t *bytes, struct stored_detector *out) {
     const uint64_t ends[] = {qres_load64(bytes), qres_load64(bytes + 8)};
     struct usual_range range = {.left_ms = qres_int64(qres_load64(bytes + 16)),
                                 .acknowledged_ms =
@@ -174,7 +174,10 @@ static bool parse_range(const uint8_t *bytes, struct usual_range *out) {
     if (!(range.low < range.high) || !isfinite(range.high - range.low)) {
         return false;
     }
-    *out = range;
+    if (usual_range_is_far(&range, out->history.last)) {
+        range.far_rows = LASTING_ROWS;
+    }
+    out->usual = range;
     return true;
 }
 
@@ -209,7 +212,7 @@ static bool load_record(struct detector_store *store, enum detector_file part,
                                     record + DETECTOR_ID_SIZE) == QRES_OK;
     }
     if (found != NULL && part == FILE_RANGES) {
-        return parse_range(record + DETECTOR_ID_SIZE, &found->usual);
+        return parse_range(record + DETECTOR_ID_SIZE, found);
     }
     if (found != NULL) {
         found->finding_ms = qres_int64(qres_load64(record + size - 8));

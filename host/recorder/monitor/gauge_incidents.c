@@ -5,6 +5,7 @@
  */
 #include "recorder_monitor_private.h"
 
+#include <float.h>
 #include <math.h>
 
 #include "recorder_alerts.h"
@@ -16,7 +17,8 @@
 #define DAY_MS                864e5
 #define ACCEPTANCE_MS         (7 * DAY_MS) /* as for an incident */
 #define SEASON_MS             (30 * DAY_MS)
-#define NOISE_MARGIN          4 /* mean steps around the hourly means */
+#define LASTING_MS            6e5 /* one row of a slower series is no spike */
+#define NOISE_MARGIN          4   /* mean steps around the hourly means */
 
 /*
  * The known values already include a slow fault, and earlier ones. The daily
@@ -84,17 +86,35 @@ static void allow_peaks(const struct qres_anomaly *detector,
 
 /* ---- faults that return ------------------------------------------------- */
 
-static bool is_far_from(const struct usual_range *range, double value) {
+bool usual_range_is_far(const struct usual_range *range, double value) {
     return fmax(value - range->high, range->low - value) >
            (range->high - range->low) / 2;
 }
 
+/* A lone spike is left to the detector, because many series have them. */
+static void count_far_row(struct stored_detector *own) {
+    uint8_t *rows = &own->usual.far_rows;
+
+    if (!usual_range_is_far(&own->usual, own->history.last)) {
+        *rows = 0;
+    } else if (*rows != 0 ||
+               (double)own->state.interval / 16 > 0.9 * LASTING_MS) {
+        *rows = LASTING_ROWS;
+    } else {
+        *rows = 1;
+    }
+}
+
 /* The range of a new incident, with the values that were known before it. */
-static void remember_range(struct stored_detector *own,
-                           const struct incident_reading *reading) {
+static void note_range(struct stored_detector *own,
+                       const struct incident_reading *reading) {
     const struct qres_anomaly_baseline *baseline = &own->state.baseline;
     struct usual_range range = {.low = reading->low, .high = reading->high};
 
+    if (own->usual.low < own->usual.high) {
+        range.low = fmin(range.low, own->usual.low);
+        range.high = fmax(range.high, own->usual.high);
+    }
     for (size_t i = 0; i < baseline->known_count; i++) {
         double low = ldexp((double)baseline->known[i].low, own->state.exponent);
         double high =
@@ -109,19 +129,27 @@ static void remember_range(struct stored_detector *own,
     }
     own->usual =
         isfinite(range.high - range.low) ? range : (struct usual_range){0};
+    count_far_row(own);
 }
 
 /* A level that returns on each day of a week after that is accepted. */
 static void follow_range(struct stored_detector *own,
-                         const struct incident_reading *reading,
-                         unsigned flags) {
+                         const struct incident_reading *reading, unsigned flags,
+                         bool is_young) {
     struct usual_range *range = &own->usual;
     const int64_t time_ms = own->history.time_ms;
 
     if ((flags & READING_FIRST) != 0 && range->left_ms == 0) {
-        remember_range(own, reading);
+        note_range(own, reading);
     }
-    if (range->low < range->high && is_far_from(range, reading->value)) {
+    if (!(range->low < range->high)) {
+        return;
+    }
+    /* A daily defrost or backup is a surprise only on the first days. */
+    if (is_young && range->left_ms == 0) {
+        range->low = fmin(range->low, fmax(reading->value, -DBL_MAX / 4));
+        range->high = fmax(range->high, fmin(reading->value, DBL_MAX / 4));
+    } else if (range->far_rows == LASTING_ROWS) {
         if ((double)time_ms - (double)range->left_ms > 1e3 * DAILY_GAP_S) {
             range->acknowledged_ms = 0;
         }
@@ -146,22 +174,25 @@ static bool is_outdated(const struct stored_detector *own) {
                ACCEPTANCE_MS;
 }
 
-bool gauge_repeats_fault(struct stored_detector *detector, double previous,
+bool gauge_repeats_fault(struct stored_detector *detector, bool is_found,
                          struct qres_anomaly_event *event) {
     struct usual_range *range = &detector->usual;
     double value = detector->history.last;
+    bool was_reported = range->far_rows == LASTING_ROWS;
     struct qres_anomaly_sample edge;
 
-    if (!is_far_from(range, value)) {
+    count_far_row(detector);
+    if (range->far_rows == 0 || range->left_ms == 0) {
         return false;
     }
     if (is_outdated(detector)) {
         *range = (struct usual_range){0};
         return false;
     }
-    if (is_far_from(range, previous)) {
+    if (was_reported || (range->far_rows != LASTING_ROWS && !is_found)) {
         return false;
     }
+    range->far_rows = LASTING_ROWS;
     edge = anomaly_sample(value > range->high ? range->high : range->low, 0);
     *event = (struct qres_anomaly_event){.nearest = edge.value,
                                          .exponent = edge.exponent,
@@ -241,6 +272,9 @@ void gauge_inform_incidents(const struct row_check *check,
     flags = incident_observe(store, &reading);
     gauge->has_incident = flags != 0;
     if (flags != 0 && gauge->anomaly != NULL) {
-        follow_range(gauge->anomaly, &reading, flags);
+        const struct series_habits *habits = gauge_habits(check, gauge);
+
+        follow_range(gauge->anomaly, &reading, flags,
+                     habits != NULL && habits->span_s < BEHAVIOUR_MATURE_S);
     }
 }

@@ -239,9 +239,15 @@ void gauge_resume_still(const struct row_check *check, struct gauge *gauge,
 __attribute__((cold)) void gauge_inform_incidents(const struct row_check *check,
                                                   struct gauge *gauge);
 
-/* Whether its latest step repeats a reported fault. If so, describes that. */
+/* Whether the value is over half its width away. */
+bool usual_range_is_far(const struct usual_range *range, double value);
+/*
+ * Follows a step of a detector with a usual range. If the sample repeats a
+ * reported fault, it writes that event and returns true. `is_found` is the
+ * result of the step.
+ */
 __attribute__((cold)) bool
-gauge_repeats_fault(struct stored_detector *detector, double previous,
+gauge_repeats_fault(struct stored_detector *detector, bool is_found,
                     struct qres_anomaly_event *event);
 
 /* ==== Gauge states (gauge_states.c) ======================================= */

@@ -12,7 +12,6 @@
 
 #define SHARED_DISCOUNT 3 /* of a step that peers have also taken */
 #define CLEAR_SCORE     (3 * QRES_ANOMALY_ONE) /* noise hardly reaches it */
-#define RESTLESS_MS     (14 * 864e5)
 #define EPISODE_SAMPLES 64
 #define CONSTANT_DAYS   2 /* a night or a day of rest is ordinary */
 
@@ -108,45 +107,12 @@ static int compare_strengths(const void *left, const void *right) {
                             (a->gauge->number < b->gauge->number);
 }
 
-static void note_restless(struct detector_saver *site,
-                          const struct stored_detector *detector) {
-    uint64_t id = qres_load64(detector->id);
-    struct restless_series *slot = &site->restless[0];
-
-    for (size_t i = 1; i < RESTLESS_MAX && slot->id != id; i++) {
-        if (site->restless[i].id == id ||
-            site->restless[i].finding_ms < slot->finding_ms) {
-            slot = &site->restless[i];
-        }
-    }
-    if (detector->finding_ms > slot->finding_ms) {
-        *slot = (struct restless_series){id, detector->finding_ms};
-    }
-}
-
 /* Its score was not saved, so it counts as clear. */
 void monitor_resume_finding(struct detector_saver *site,
                             const struct stored_detector *detector) {
-    note_restless(site, detector);
     if (detector->finding_ms > site->finding_ms) {
         site->finding_ms = site->clear_ms = detector->finding_ms;
     }
-}
-
-/* The series that have had a finding lately, including the one of `found`. */
-static size_t count_restless(const struct detector_saver *site,
-                             const struct row_anomaly *found) {
-    uint64_t id = qres_load64(found->gauge->anomaly->id);
-    size_t count = 1;
-
-    for (size_t i = 0; i < RESTLESS_MAX; i++) {
-        const struct restless_series *other = &site->restless[i];
-
-        count += other->finding_ms != 0 && other->id != id &&
-                 fabs((double)found->evidence.time_ms -
-                      (double)other->finding_ms) < RESTLESS_MS;
-    }
-    return count;
 }
 
 /*
@@ -158,8 +124,6 @@ static enum anomaly_verdict add_to_event(const struct row_check *check,
     struct detector_saver *site = check->monitor->store.saver;
     struct anomaly_grouper *grouper = &check->group->grouper;
     const struct anomaly_evidence *evidence = &found->evidence;
-    size_t nearby_count = (size_t)check->group->count + found->peer_count;
-    size_t restless_count = count_restless(site, found);
     bool is_clear = found->event.score >= CLEAR_SCORE;
     bool is_repeat =
         fabs((double)evidence->time_ms - (double)grouper->finding_ms) <
@@ -173,14 +137,12 @@ static enum anomaly_verdict add_to_event(const struct row_check *check,
     grouper->has_finding = grouper->finding_ms != 0;
     site->finding_ms = evidence->time_ms;
     site->clear_ms = is_clear ? evidence->time_ms : site->clear_ms;
-    note_restless(site, found->gauge->anomaly);
     if (found->is_minor) {
         grouper->finding_ms = evidence->time_ms;
         return ANOMALY_WEAK;
     }
     return anomaly_grouper_add(grouper, evidence,
-                               restless_count > nearby_count ? restless_count
-                                                             : nearby_count);
+                               (size_t)check->group->count + found->peer_count);
 }
 
 /* The strongest anomaly of a row comes first, so that weak ones can join it. */

@@ -215,8 +215,8 @@ static void check_anomaly(const struct row_check *check, struct gauge *gauge,
             gauge_check_first_change(check, gauge, previous)) {
             return;
         }
-        if (own->usual.left_ms != 0 &&
-            gauge_repeats_fault(own, previous, &event)) {
+        if (own->usual.low < own->usual.high &&
+            gauge_repeats_fault(own, is_found, &event)) {
             monitor_keep_relapse(check, gauge, &event);
         } else if (is_found) {
             monitor_weigh_anomaly(check, gauge, value, &event);

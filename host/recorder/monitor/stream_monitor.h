@@ -71,12 +71,15 @@ static inline bool arrival_is_late(struct arrival_pace *pace, int64_t time_s,
 
 #define DETECTOR_ID_SIZE 16
 
+#define LASTING_ROWS 2
+
 /* The values that were usual before a reported fault. Zeroed is none. */
 struct usual_range {
     double low;
     double high;
     int64_t left_ms; /* the last reading far from it, in an incident; or 0 */
     int64_t acknowledged_ms; /* and it has been left daily since; or 0 */
+    uint8_t far_rows;        /* in succession, up to LASTING_ROWS; not saved */
 };
 
 struct stored_detector {
@@ -95,8 +98,6 @@ struct stored_detector {
     bool has_peers;   /* anomaly-peers lists its field */
 };
 
-#define RESTLESS_MAX 4 /* more series do not lengthen the pause of events */
-
 /* What the stores of a recorder share. */
 struct detector_saver {
     const char *state; /* directory; NULL: nothing is saved */
@@ -109,11 +110,6 @@ struct detector_saver {
     size_t inheritance_count;
     int64_t finding_ms; /* the last anomaly of any of them; 0: none */
     int64_t clear_ms;   /* the same, among those with a clear score */
-    /* The last ones of several detectors, named by the start of their `id`. */
-    struct restless_series {
-        uint64_t id;
-        int64_t finding_ms;
-    } restless[RESTLESS_MAX];
 };
 
 /* Zeroed, with the first two filled in, is a start. */
