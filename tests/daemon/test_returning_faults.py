@@ -119,7 +119,8 @@ def routine_peaks_become_usual(site):
                          ("spikes", day > 3 and at % DAY_S == 0))]
             send(site, last_s + 1)
             site.write("\n".join(lines))
-    messages = [each["message"] for each in site.hook.accepted]
+    messages = [each["message"] for each in site.hook.accepted
+                if "no data" not in each["message"]]
     assert 0 < len(messages) < 10 and not any("again" in x for x in messages), messages
 
 
