@@ -20,6 +20,15 @@
 #define SERIES_USUAL_MAX 100000 /* files can exceed a smaller max-series */
 #define RUNNING_NOTE_S   3600   /* bounds the downtime after a crash */
 
+static bool report_rule(struct rule_set *set, const struct alert_key *key,
+                        struct rule_report *report) {
+    /* The monitor asks about a sample that may still be in the batch. */
+    if (key->node == HOOK_ANY_RULE) {
+        rule_batch_apply(set);
+    }
+    return rule_set_report(set, key, report);
+}
+
 void rule_set_flush(struct rule_set *set) {
     rule_batch_apply(set);
     /* The list of alerts must survive the same crashes as the state. */
@@ -284,7 +293,7 @@ bool rule_set_take_state(struct rule_set *set, const struct settings *settings,
     set->on_sample = rule_batch_put;
     set->on_phase = rule_series_set_phase;
     hook->rules = settings->rules != NULL ? set : NULL;
-    hook->report_rule = rule_set_report;
+    hook->report_rule = report_rule;
     restore_state(set, STATE_PATH(RULE_STATE_PATH, state));
     return true;
 }
