@@ -405,7 +405,8 @@ def all_targets_judge_the_body_of_a_reply(site):
         for hook.reply in replies:
             done = run_program("qresd", "--check-notifications", *targets)
             said = done.stdout + done.stderr
-            assert (done.returncode, said.count(text)) == (status, 3), (hook.reply, said)
+            found = done.returncode, said.count(text)
+            assert found == (status, 3), (hook.reply, said)
             assert "s3cret" not in said, said
     check(0, "delivered", *hook.options, "--webhook-accept-redirect", "yes")
     hook.reply = REFUSALS[0]

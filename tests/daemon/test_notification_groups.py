@@ -291,7 +291,8 @@ def a_shared_message_names_every_rule(node):
         site.put(9, "a")
         site.write("cellar leak=true")
         site.wait(HOUR + MINUTE, 2 * HOUR)
-        expect([line.split()[-1] for line in site.posts[-1]["message"].split("\n")[1:5]],
+        lines = site.posts[-1]["message"].splitlines()
+        expect([line.split()[-1] for line in lines[1:5]],
                ["[wet]", "[battery]", "[warm]", "[battery]"])
 
 
