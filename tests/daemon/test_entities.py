@@ -78,7 +78,9 @@ def devices_in_use_are_no_faults(node: Node) -> None:
         site.dilation, site.options = 6, ()
         site.restart()
         site.live(11 * DAY, HOUR)
-        assert not site.fetch("alerts")["incidents"], site.log
+        (first_use,) = site.fetch("alerts")["incidents"]
+        assert first_use["stream"] == "cover.awning", site.log
+        assert "for the first time" in first_use["text"], site.log
 
 
 def dead_sensors_are_found_whatever_they_repeat(node: Node) -> None:

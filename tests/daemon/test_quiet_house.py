@@ -196,7 +196,8 @@ def the_end_of_any_constant_notifies_programs(node):
                          if 0 in step or days == 9], found
         node.state = node.folder / f"findings-{days}"
         found = record_for(node, "findings", rows)
-        assert found == [("anomaly", f"s{i}") for i in range(len(steps))], found
+        assert [name for kind, name in found if kind == "anomaly"] == [
+            f"s{i}" for i in range(len(steps))], found
 
 
 def a_regularly_tested_alarm_still_notifies(node):
