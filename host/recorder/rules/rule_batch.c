@@ -108,7 +108,7 @@ static void collect_sample(struct rule_set *set, struct rule_series *series,
         rule_batch_apply(set);
     }
     if ((series->is_batched || series->rule->first != NULL ||
-         rule_gate_has_waiting(series) ||
+         sample->meets_clear || rule_gate_has_waiting(series) ||
          rule_sample_matters(series, sample)) &&
         has_sound_time(sample->row) && series->absent_rows == 0 &&
         add_sample(set, series, sample, &set->state.batch)) {

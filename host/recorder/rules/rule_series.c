@@ -67,6 +67,20 @@ static bool note_burst(const struct rule_set *set, struct rule_series *series,
     return llabs(delays_s[0] - before_s) > BURST_PAUSE_S + before_s / 8;
 }
 
+/* An upload that is out of order is as delayed as its oldest row. */
+static void note_older_row(struct rule_set *set, struct rule_series *series,
+                           const struct rule_row *row) {
+    int64_t delay_s = row->now_s - row->time_ms / 1000;
+
+    if (row->now_s - series->seen_s < BURST_PAUSE_S &&
+        series->burst_s < BURST_PAUSE_S && !series->is_restored &&
+        series->delays_s[0] >= BURST_PAUSE_S && delay_s > series->delays_s[0] &&
+        delay_s <= RULE_FIRST_BATCH_MAX_S) {
+        series->delays_s[0] = to_duration(delay_s);
+        rule_state_touch(&set->state, series);
+    }
+}
+
 /*
  * A delay is usual once two bursts in a row have had it, so one backlog does
  * not postpone an alert, and neither does anything before a prompt row.
@@ -403,6 +417,7 @@ static void put_reading(struct rule_set *set, struct rule_series *series,
     bool is_older = !is_first && row->time_ms < series->last_ms;
 
     if (is_older && !is_clock_set_back(series, row)) {
+        note_older_row(set, series, row);
         rule_late_note(set, series, sample, true);
         return;
     }
