@@ -3,6 +3,8 @@
  *
  * Tests: host/recorder/notify, with two scripted targets and a set clock.
  */
+#define _XOPEN_SOURCE 700 /* NOLINT: the name is reserved for this use */
+#include <ftw.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -119,19 +121,21 @@ static void begin(const char *refused) {
     start();
 }
 
-static void end(void) {
-    static const char *const names[] = {"queue-0", ".lock-queue-0", "journal",
-                                        ""};
+static int remove_entry(const char *name, const struct stat *status, int kind,
+                        struct FTW *walk) {
+    (void)status;
+    (void)kind;
+    (void)walk;
+    return remove(name);
+}
 
+static void end(void) {
     stop();
     alert_store_close(&own.hook.alerts);
     assert_int_equal(uv_loop_close(&own.loop), 0);
     qres_buffer_free(&own.first.texts);
     qres_buffer_free(&own.second.texts);
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        (void)remove(STATE_PATH("%s/alerts/%s", own.state, names[i]));
-    }
-    assert_int_equal(rmdir(own.state), 0);
+    assert_int_equal(nftw(own.state, remove_entry, 8, FTW_DEPTH | FTW_PHYS), 0);
 }
 
 static struct alert_key key_of(const char *series) {
