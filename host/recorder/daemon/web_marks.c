@@ -223,7 +223,7 @@ static void save_plan(const struct web_call *call,
                   text, change);
 }
 
-/* Keeps `time_s` if the parameter is absent. A local time would be ambiguous. */
+/* Keeps `time_s` if the parameter is absent. A local time is ambiguous. */
 static bool read_time(const struct web_call *call, const char *name,
                       int64_t *time_s) {
     const char *text = web_influx_parameter(call->request, name);
