@@ -277,7 +277,8 @@ static void compact_series(const struct upkeep *upkeep, const char *stream) {
              stream, fault.reason);
     }
     table_plan_free(&plan);
-    if (compaction.after != 0) {
+    /* The report lists the user's streams, like every other listing. */
+    if (compaction.after != 0 && strcmp(stream, ALERT_STREAM) != 0) {
         (void)printf("%s: compacted series from %llu to %llu bytes\n", stream,
                      (unsigned long long)compaction.before,
                      (unsigned long long)compaction.after);
