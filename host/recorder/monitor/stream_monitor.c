@@ -626,7 +626,8 @@ static void check_cell(const struct row_check *check,
         real = state;
         cell = qres_cell_of(state != 0 ? "1" : "0");
     }
-    if (check->learners != NULL && !gauge->is_matched &&
+    /* A learner without a column takes the first number, and no state. */
+    if (check->learners != NULL && !gauge->is_matched && state < 0 &&
         reading_from_cell(cell, &decimals, &sample)) {
         match_learner(check, gauge, column->name);
     }
@@ -635,7 +636,8 @@ static void check_cell(const struct row_check *check,
         if (state < 0) {
             summarise_sample(check, column, sample, decimals);
         }
-        if (check_sample(check, gauge, sample, decimals)) {
+        if (check_sample(check, gauge, sample, decimals) &&
+            (state < 0 || gauge->was_still)) {
             report_still(check, gauge, cell);
         }
     } else if (gauge->has_learner) {
@@ -733,9 +735,40 @@ static struct gauge *find_gauge(const struct row_check *check, uint32_t number,
         __builtin_prefetch((const char *)(object) + at);                       \
     }
 
-/* A learner also learns approximate values, but they cannot count as stuck. */
+/* Returns the field, or `number` if it is a Boolean or such a word. */
+static inline const struct series_field *
+convert_state(const struct row_check *check, const struct series_field *field,
+              struct series_field *number) {
+    int state;
+
+    if (value_is_number(&field->value)) {
+        return field;
+    }
+    state = field->value.type == SERIES_BOOLEAN ? (int)field->value.integer
+            : field->value.type == SERIES_STRING
+                ? state_of_word(field->value.text)
+                : -1;
+    if (state < 0) {
+        return field;
+    }
+    /* Home Assistant writes a state as a word, and again as a number. */
+    for (size_t i = 0;
+         qres_cell_is(field->name, "state") && i < check->row->field_count;
+         i++) {
+        if (qres_cell_is(check->row->fields[i].name, "value")) {
+            return field;
+        }
+    }
+    *number = *field;
+    number->value = value_of_integer(state);
+    return number;
+}
+
+/* A learner also learns approximate values. They and states are never stuck. */
 static void check_value(const struct row_check *check, uint32_t number,
-                        const struct series_field *field, bool is_exact) {
+                        const struct series_field *written, bool is_exact) {
+    struct series_field state;
+    const struct series_field *field = convert_state(check, written, &state);
     struct stream_monitor *monitor = check->monitor;
     struct gauge *gauge = find_gauge(check, number, field);
     const struct gauge *next = number + 1 < monitor->series.count
@@ -767,7 +800,8 @@ static void check_value(const struct row_check *check, uint32_t number,
     } else if (!is_exact) {
         gauge_set_decimals(gauge, decimals);
         learner_step(gauge->learner, sample, decimals);
-    } else if (check_sample(check, gauge, sample, decimals)) {
+    } else if (check_sample(check, gauge, sample, decimals) &&
+               (field != &state || gauge->was_still)) {
         char text[40];
 
         (void)snprintf(text, sizeof text, "%.*f", (int)decimals,
@@ -776,35 +810,6 @@ static void check_value(const struct row_check *check, uint32_t number,
         report_still(check, gauge, qres_cell_of(text));
         monitor->stuck_series += gauge->was_still;
     }
-}
-
-/* Returns the field, or `number` if it is a Boolean or such a word. */
-static inline const struct series_field *
-convert_state(const struct row_check *check, const struct series_field *field,
-              struct series_field *number) {
-    int state;
-
-    if (value_is_number(&field->value)) {
-        return field;
-    }
-    state = field->value.type == SERIES_BOOLEAN ? (int)field->value.integer
-            : field->value.type == SERIES_STRING
-                ? state_of_word(field->value.text)
-                : -1;
-    if (state < 0) {
-        return field;
-    }
-    /* Home Assistant writes a state as a word, and again as a number. */
-    for (size_t i = 0;
-         qres_cell_is(field->name, "state") && i < check->row->field_count;
-         i++) {
-        if (qres_cell_is(check->row->fields[i].name, "value")) {
-            return field;
-        }
-    }
-    *number = *field;
-    number->value = value_of_integer(state);
-    return number;
 }
 
 /* Rows that raise no other events still end a silence. */
@@ -846,12 +851,9 @@ void monitor_put_series(struct row_check *check, const uint32_t *numbers) {
     check_delay(check);
     for (size_t i = 0; i < row->field_count; i++) {
         bool is_exact = i >= 64 || (check->approximate_fields >> i & 1) == 0;
-        struct series_field number;
 
         if (is_exact || check->learners != NULL) {
-            check_value(check, numbers[i],
-                        convert_state(check, &row->fields[i], &number),
-                        is_exact);
+            check_value(check, numbers[i], &row->fields[i], is_exact);
         }
     }
     if (monitor->row_anomalies.count != 0) {
