@@ -177,20 +177,27 @@ def format_line(field, device, row):
 
 
 def play(site, devices, chance):
-    lines = defaultdict(str)
-    for (field, device), rows in devices.items():
+    """Leaves each device's rows in the order in which the rules have seen them."""
+    sent = defaultdict(list)
+    for key, rows in devices.items():
         for row in rows:
-            # Line protocol cannot put a word into a numeric field.
-            is_null = field == "temp" and row.value in UNKNOWN
-            lines[row.sent_s] += format_line(
-                field, device, row._replace(value=None) if is_null else row)
-    backlog, down_until_s, trouble_s = "", 0, 0
+            sent[row.sent_s].append((key, row))
+        rows.clear()
+    backlog, down_until_s, trouble_s = [], 0, 0
     for now_s in range(NOON, END_S, STEP_S):
-        backlog += lines[now_s]
+        backlog += sent[now_s]
         if now_s < down_until_s:
             continue
-        site.step(now_s, backlog)
-        backlog = ""
+        lines = ""
+        # Rules sort the rows of one request, which test_rule_evaluator.py checks.
+        for (field, device), row in sorted(backlog, key=lambda each: each[1].time_s):
+            devices[field, device].append(row)
+            # Line protocol cannot put a word into a numeric field.
+            is_null = field == "temp" and row.value in UNKNOWN
+            lines += format_line(field, device,
+                                 row._replace(value=None) if is_null else row)
+        site.step(now_s, lines)
+        backlog = []
         # A message that is refused for longer is given up if others get through.
         if site.trouble == "refuses doors" and now_s - trouble_s > 1800:
             site.trouble = None
@@ -279,8 +286,11 @@ def check_alert(site, rule, devices, device, calls):
         times = [at for id_, at in site.received[site.steady] if id_ == call.id]
         assert times[0] >= change.due_s or device == "patchy", f"early: {call}\n{story}"
         if device == "live" and call.since_s not in moved:
-            # Whatever the other targets do.
-            steps = sum(change.due_s < at <= times[0] for at in site.uptime)
+            # Whatever the other targets do, once the row that causes it is sent.
+            cause_s = change.since_s or change.due_s
+            due_s = max([change.due_s,
+                         *(row.sent_s for row in rows if row.time_s == cause_s)])
+            steps = sum(due_s < at <= times[0] for at in site.uptime)
             limit_s = 120 if rule.needs_closed_door else 60  # it awaits the door's row
             assert steps * STEP_S <= limit_s, f"late, at {times[0] - NOON}: {story}"
     for call in last_calls:
