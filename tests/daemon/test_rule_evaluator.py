@@ -298,6 +298,14 @@ def each_alarm_is_a_new_alert(site):
             site.begin(*rules)
 
 
+def irregular_alarms_refute_a_guessed_interval(site):
+    """The first pause alone could be that of a sensor that samples every 30 minutes."""
+    site.begin("leak: rf:alarm = 1", options=QUIET)
+    for minute in 1, 31, 121, 161, 401:
+        site.send(minute, "rf alarm=1")
+        site.expect(minute + 1, *([] if minute == 31 else ["leak is firing"]))
+
+
 def a_sampled_value_fires_once(site):
     minutes = {"hourly": [*range(0, 600, 60), *range(1000, 3000, 60)],
                "quarterly": (0, 362, 719, 1440, 1801), "daily": (0, DAY, 2 * DAY),
@@ -328,6 +336,7 @@ CASES = (
     a_step_of_the_clock_is_no_elapsed_time,
     a_step_to_the_time_of_a_sender_is_no_silence,
     each_alarm_is_a_new_alert,
+    irregular_alarms_refute_a_guessed_interval,
     a_sampled_value_fires_once,
     a_downtime_separates_no_alarms,
 )

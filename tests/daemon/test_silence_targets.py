@@ -202,6 +202,26 @@ def a_step_of_the_clock_is_no_silence(site):
     house.expect("incident", "")
 
 
+def check_repeated_outages(house, starts, ends):
+    house.live(30, "ab")
+    for number, minutes in enumerate((30, 35, 28, 32, 25)):
+        house.live(minutes, "b")
+        house.expect(starts, "")
+        house.live(40, "ab")
+        house.expect(ends, "")
+        if number == 3:
+            house.restart()
+            house.live(10, "ab")
+
+
+def reported_outages_do_not_become_usual(site):
+    check_repeated_outages(House(site), "incident", "resolved")
+
+
+def nor_do_lost_readings(site):
+    check_repeated_outages(House(site, "warm: m:v > 5"), "missing", "healthy")
+
+
 CASES = [
     a_rule_of_the_service_hides_nothing_from_the_owner,
     nor_does_its_no_data_rule,
@@ -218,6 +238,8 @@ CASES = [
     a_silenced_stream_does_not_hide_the_rest_of_its_device,
     a_second_stop_is_a_new_incident,
     a_step_of_the_clock_is_no_silence,
+    reported_outages_do_not_become_usual,
+    nor_do_lost_readings,
 ]
 
 if __name__ == "__main__":

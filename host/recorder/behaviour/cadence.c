@@ -111,10 +111,11 @@ static bool have_expired(const struct cadence_breaks *breaks, int64_t time_s) {
 
 /*
  * Breaks in direct succession are a slower rate, or the time between batches.
- * Returns that time, or 0. An import can run backwards.
+ * Returns that time, or 0. An import can run backwards. An outage that has been
+ * reported becomes usual only if it is long, and recurs at its time of day.
  */
-static uint32_t add_break(struct cadence *cadence, int64_t from_s,
-                          int64_t to_s) {
+static uint32_t add_break(struct cadence *cadence, int64_t from_s, int64_t to_s,
+                          bool is_reported) {
     struct cadence_breaks *breaks = &cadence->breaks;
     uint32_t length_s = to_duration(llabs(to_s - from_s));
     int64_t shorter_s = earlier_of(length_s, breaks->last_s);
@@ -127,7 +128,8 @@ static uint32_t add_break(struct cadence *cadence, int64_t from_s,
     }
     recurrence_add(&breaks->lengths, length_s, (uint32_t)to_s);
     recurrence_add(&breaks->short_lengths,
-                   length_s <= SCHEDULED_MIN_S ? length_s : 0, (uint32_t)to_s);
+                   length_s <= SCHEDULED_MIN_S && !is_reported ? length_s : 0,
+                   (uint32_t)to_s);
     for (int64_t i = -2; i <= 2 && length_s > SCHEDULED_MIN_S; i++) {
         hours |= hour_bit(start_s + i * HOUR_S);
         breaks->weekdays |=
@@ -185,7 +187,8 @@ static void note_pause(struct cadence *cadence, int64_t now_s) {
                           (cadence->pause_count == PAUSE_COUNT_MIN ||
                            cadence_is_overdue(cadence, now_s));
     if (cadence->has_paused) {
-        pause_s = add_break(cadence, cadence->last_s, now_s);
+        pause_s = add_break(cadence, cadence->last_s, now_s,
+                            cadence_is_overdue(cadence, now_s));
     }
     if (pause_s != 0) {
         add_pause(cadence, pause_s, now_s);
@@ -233,7 +236,7 @@ static void note_gap(struct cadence *cadence, int64_t from_s, int64_t to_s) {
         bool is_known = cadence->has_paused;
 
         cadence->has_paused = false;
-        gap_s = is_known ? 0 : add_break(cadence, from_s, to_s);
+        gap_s = is_known ? 0 : add_break(cadence, from_s, to_s, false);
     }
     if (gap_s != 0) {
         add_gap(cadence, gap_s);
@@ -322,7 +325,8 @@ int64_t cadence_lag_s(const struct cadence *cadence) {
 bool cadence_is_off_schedule(const struct cadence *cadence, int64_t now_s) {
     int64_t seen_s = cadence_seen_s(cadence);
 
-    return is_break(cadence, now_s - seen_s) && cadence->breaks.hours != 0 &&
+    return is_break(cadence, now_s - seen_s) &&
+           cadence->breaks.lengths.end_s != 0 &&
            (cadence->breaks.hours & hour_bit(seen_s)) == 0;
 }
 

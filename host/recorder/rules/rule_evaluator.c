@@ -217,15 +217,17 @@ static bool is_near_multiple(int64_t value, int64_t unit, int64_t slack) {
     return (value + slack) % unit <= 2 * slack;
 }
 
-/* Whether a pause resembles the previous one, or a usual reporting interval. */
+/* Whether a pause resembles the previous one or, at first, a usual interval. */
 static bool is_interval(const struct rule_series *series, int64_t pause_s) {
     const int64_t hours = (pause_s + HOUR_S / 2) / HOUR_S;
 
     if (pause_s > DAY_S + HOUR_S) {
         return false;
     }
-    return llabs(pause_s - series->alarm_pause_s) <= pause_s / 10 ||
-           (pause_s < 2 * HOUR_S && is_near_multiple(pause_s, 300, 10)) ||
+    if (series->alarm_pause_s > ALARM_PAUSE_S) {
+        return llabs(pause_s - series->alarm_pause_s) <= pause_s / 10;
+    }
+    return (pause_s < 2 * HOUR_S && is_near_multiple(pause_s, 300, 10)) ||
            (hours != 0 && 24 % hours == 0 &&
             is_near_multiple(pause_s, HOUR_S, pause_s / 100));
 }
@@ -234,9 +236,13 @@ static bool is_interval(const struct rule_series *series, int64_t pause_s) {
 static bool separates_alarms(const struct rule_state *state,
                              const struct rule_series *series,
                              int64_t pause_s) {
-    const int64_t repeated_s = (series->last_ms - series->since_ms) / 1000;
+    int64_t repeated_s = (series->last_ms - series->since_ms) / 1000;
     int64_t silence_s = pause_s;
 
+    /* One pause was only guessed to be an interval. */
+    if (repeated_s <= (int64_t)series->alarm_pause_s + ALARM_PAUSE_S) {
+        repeated_s = 0;
+    }
     if (state->listening_s > series->last_ms / 1000) {
         silence_s -= state->downtime_s;
     }
