@@ -200,6 +200,12 @@ def a_flapping_alarm_is_summarised(site):
     assert parts[-1]["state"] == "ended" and not parts[-1]["is_flapping"], parts
 
 
+def smoke_does_not_wait_for_a_leak(site):
+    start(site, "--webhook-group", "yes")
+    assert list_kinds(send(site, NOON + 5, "z,id=a water_leak=true")) == ["incident"]
+    assert list_kinds(send(site, NOON + 13, "z,id=b smoke=true")) == ["incident"]
+
+
 def another_state_alerts_on_its_first_change_after_a_day(site):
     start(site, "--watch-days", "0")
     forms = (*OTHER_STATES, lambda x: f"pump ok={not x}", lambda x: f"door open={x:d}")
@@ -235,6 +241,7 @@ CASES = [
     a_sensor_that_sends_only_its_alarm_notifies_each_time,
     a_rule_for_an_alarm_adds_no_second_message,
     a_flapping_alarm_is_summarised,
+    smoke_does_not_wait_for_a_leak,
     another_state_alerts_on_its_first_change_after_a_day,
     a_sampled_door_sends_one_message,
 ]

@@ -116,6 +116,11 @@ static uint64_t identify_group(const struct hook_event *event,
         return alert_hash(alert_hash(event->key.node != 0, "rule"),
                           event->report->rule);
     }
+    /* Smoke must not wait in the window of a leak, or of any lesser fault. */
+    if (event->alert != NULL && incident_is_alarm(event->alert)) {
+        return alert_hash(alert_hash(0, event->alert->text),
+                          notification->stream);
+    }
     return alert_hash(
         alert_hash(alert_hash(0, event_pair_find(event->kind)->start),
                    notification->stream),
