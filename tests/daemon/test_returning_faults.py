@@ -203,7 +203,8 @@ def a_flapping_alarm_is_summarised(site):
 def smoke_does_not_wait_for_a_leak(site):
     start(site, "--webhook-group", "yes")
     assert list_kinds(send(site, NOON + 5, "z,id=a water_leak=true")) == ["incident"]
-    assert list_kinds(send(site, NOON + 13, "z,id=b smoke=true")) == ["incident"]
+    (smoke,) = send(site, NOON + 13, "z,id=b smoke=true")
+    assert (smoke["title"], smoke["rule_priority"]) == ("Alarm: z b smoke", 5), smoke
 
 
 def another_state_alerts_on_its_first_change_after_a_day(site):

@@ -432,10 +432,14 @@ static void word_incident(struct message_draft *draft,
                     unit, remark);
     put_stored_name(draft, series);
     put_words(&draft->line, remark);
-    put_words(&draft->title, !event->is_end
-                                 ? report.is_outage ? "No data from " : "Check "
-                             : report.is_far ? TITLE_ALERT_ENDED
-                                             : "Resolved: ");
+    if (event->is_end) {
+        put_words(&draft->title,
+                  report.is_far ? TITLE_ALERT_ENDED : "Resolved: ");
+    } else if (incident_is_alarm(alert)) {
+        put_words(&draft->title, "Alarm: ");
+    } else {
+        put_words(&draft->title, report.is_outage ? "No data from " : "Check ");
+    }
     put_words(&draft->title, subject.name);
     put_words(&draft->body, subject.name);
     put_words(&draft->body,

@@ -17,6 +17,7 @@
 #include "wall_clock.h"
 
 #define REVIEW_INTERVAL_MS 10000
+#define ALARM_PRIORITY     5 /* no rule may outrank a leak or a fire */
 #define WAIT_MIN_MS        10
 #define WATCH_MS           1000 /* for running attempts and a failing disk */
 #define NAMED_SIZE_MAX     (HOOK_TEXT_SIZE - 100) /* of the list of losses */
@@ -110,6 +111,9 @@ static void queue_notification(struct notifier *notifier,
         return;
     }
     message_compose(&notifier->hook->names, event, &model.notification, &texts);
+    if (event->alert != NULL && incident_is_alarm(event->alert)) {
+        model.notification.priority = ALARM_PRIORITY;
+    }
     /* Its reminders would reach all. */
     if (event->reach == EVENT_REDUNDANT && !model.notification.is_end) {
         model.notification.class = NOTIFY_NOTICE;
