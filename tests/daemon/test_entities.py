@@ -83,6 +83,20 @@ def devices_in_use_are_no_faults(node: Node) -> None:
         assert "for the first time" in first_use["text"], site.log
 
 
+def the_first_use_of_a_plug_is_one_alert(node: Node) -> None:
+    rows = [(at, sensor("°C", "room", temperature(at)))
+            for at in range(0, 3 * DAY, HOUR)]
+    for at, is_on in (0, False), (2 * DAY, True):
+        rows += [(at, f"switch.plug,domain=switch,entity_id=plug value={is_on:d}"),
+                 (at + HOUR, sensor("W", "plug_power", 3 * is_on))]
+    with Site(node, rows, 0) as site:
+        site.options = ()
+        site.restart()
+        site.live(2 * DAY + 2 * HOUR, HOUR)
+        streams = [each["stream"] for each in site.fetch("alerts")["incidents"]]
+        assert streams == ["switch.plug"], site.log
+
+
 def dead_sensors_are_found_whatever_they_repeat(node: Node) -> None:
     rows = devices(7, DAY) + entity("kWh", "meter", meter(lambda _: True))
     rows += [(at, sensor("°C", "forced", temperature(at)))
@@ -282,6 +296,7 @@ def result_of_a_query_stays_apart(node: Node) -> None:
 CASES = (
     devices_that_rest_are_not_offline,
     devices_in_use_are_no_faults,
+    the_first_use_of_a_plug_is_one_alert,
     dead_sensors_are_found_whatever_they_repeat,
     settings_override_an_entity,
     saved_behaviour_and_alert_are_corrected,

@@ -164,8 +164,14 @@ bool gauge_check_first_change(const struct row_check *check,
         return false;
     }
     unquote_alert_name(name_gauge(check, gauge, label), series);
+    display_name_find(&check->hook->names, key.stream, series, &name);
     if ((gauge_habits(check, gauge)->traits & TRAIT_NUMERIC) != 0) {
-        if (gauge_behaviour(check, gauge).is_operated) {
+        const struct behaviour behaviour = gauge_behaviour(check, gauge);
+
+        /* A quantity that is sent on change is no state; it was not in use. */
+        if (behaviour.is_operated ||
+            (name.unit[0] != '\0' &&
+             behaviour.reporting == REPORTING_ON_CHANGE)) {
             return false;
         }
         (void)snprintf(number, sizeof number, "%.7g", value);
@@ -174,7 +180,6 @@ bool gauge_check_first_change(const struct row_check *check,
                ALARM_NONE) {
         return false;
     } else {
-        display_name_find(&check->hook->names, key.stream, series, &name);
         word = display_name_state(&name, word) != NULL
                    ? display_name_state(&name, word)
                    : word;
