@@ -87,6 +87,7 @@ static struct {
     struct witness_faults faults;
     double totals[MACHINE_MAX];
     double lasts[MACHINE_MAX];
+    double offsets[MACHINE_MAX]; /* of the other levels */
     uint64_t seed;
     int64_t hour;
 } fleet;
@@ -291,7 +292,7 @@ static unsigned run_levels(int hours, double offset, bool is_vane) {
         double wind = 200 + 90 * sin(day * 2.1) + 40 * sin(day * 7.3);
 
         for (unsigned i = 0; i < 4; i++) {
-            double own = i == 0 ? offset : 0;
+            double own = i == 0 ? offset : fleet.offsets[i];
 
             fleet.members[i].is_level = true;
             fleet.sensors[i].quantity = "q";
@@ -319,8 +320,73 @@ static void an_offset_lasts_until_its_repair(void **state) {
     for (int i = 0; i < 20; i++) {
         assert_int_equal(run_levels(23, -4000, false), 1);
     }
+    assert_int_equal(run_levels(13, 0, false), 0);
     for (int i = 0; i < 16; i++) {
         assert_int_equal(run_levels(8, 0, false), 0);
+    }
+    end();
+}
+
+/* Its last eight hours count, so a drift need not stay at the limit. */
+static void a_drift_is_reported_at_the_limit(void **state) {
+    double limit;
+
+    (void)state;
+    start(&levels);
+    assert_int_equal(run_levels(FAULT_HOUR - 10, 0, false), 0);
+    limit = (double)fleet.memos[0].model.headroom;
+    for (int i = 1; i < 10; i++) {
+        (void)run_levels(1, -limit * i / 8, false);
+    }
+    assert_int_equal(run_levels(1, -limit * 10 / 8, false), 1);
+    end();
+}
+
+static void a_faulty_level_excuses_no_other(void **state) {
+    (void)state;
+    start(&levels);
+    assert_int_equal(run_levels(FAULT_HOUR, 0, false), 0);
+    assert_int_equal(run_levels(5, -4000, false), 1);
+    assert_int_equal(fleet.faults.list.items[0].from_s,
+                     START_S + FAULT_HOUR * 3600);
+    fleet.offsets[1] = -3000;
+    assert_int_equal(run_levels(5, -4000, false), 2);
+    end();
+}
+
+/* Dry air on two afternoons is one alert. */
+static void a_night_does_not_split_an_offset(void **state) {
+    (void)state;
+    start(&levels);
+    assert_int_equal(run_levels(FAULT_HOUR, 0, false), 0);
+    assert_int_equal(run_levels(8, -4000, false), 1);
+    assert_int_equal(run_levels(10, 0, false), 1);
+    assert_int_equal(run_levels(8, -4000, false), 1);
+    assert_int_equal(fleet.faults.list.items[0].from_s,
+                     START_S + FAULT_HOUR * 3600);
+    end();
+}
+
+/* After six overcast days, the sun goes round and lights one room at a time. */
+static void rooms_are_no_peers_after_a_few_dull_days(void **state) {
+    static const struct fleet_case rooms = {"", LOAD_SUN, 6, IS_NOISY, 0, 0, 0};
+
+    (void)state;
+    start(&rooms);
+    for (int day = 0; day < 20; day++) {
+        for (; fleet.hour < 24 * day + 18; fleet.hour++) {
+            double weather = draw();
+
+            for (unsigned i = 0; i < rooms.count; i++) {
+                bool is_sunny = day >= 6 && fleet.hour % 24 / 2 == 3 + i;
+                bool has_blinds = day == 6 && i == 0;
+
+                put_reading(i, (is_sunny ? 2000 : 300) * !has_blinds *
+                                   find_load(i, weather));
+            }
+        }
+        assert_int_equal(run_until(fleet.hour, 1), 0);
+        assert_int_equal(fleet.faults.list.count, 0);
     }
     end();
 }
@@ -343,6 +409,10 @@ int main(void) {
     ROWS_TEST(&rows, the_worst_hour_is_quoted);
     ROWS_TEST(&rows, a_fault_of_an_earlier_release_continues);
     ROWS_TEST(&rows, an_offset_lasts_until_its_repair);
+    ROWS_TEST(&rows, a_drift_is_reported_at_the_limit);
+    ROWS_TEST(&rows, a_faulty_level_excuses_no_other);
+    ROWS_TEST(&rows, a_night_does_not_split_an_offset);
+    ROWS_TEST(&rows, rooms_are_no_peers_after_a_few_dull_days);
     ROWS_TEST(&rows, a_vane_may_turn_through_north);
     return rows_run("recorder_witness", &rows);
 }

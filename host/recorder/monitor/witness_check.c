@@ -22,15 +22,15 @@
 #define SLACK 2.0f
 #define LIMIT 5.0f
 /* A level must outlast the sun in a room or, if it is far, a shower. */
-#define LEVEL_STEP_MAX (LIMIT / 7.5f)
-#define FAR_STEP_MAX   (LIMIT / 2.9f)
-#define FAR            6.0f
+#define LEVEL_STEP (LIMIT / 8)
+#define FAR_STEP   (LIMIT / 2.9f)
+#define FAR        (2 * LIMIT)
 
 #define BUSY     0.25f /* of the peak; then a stopped output is a fault */
 #define ONSET_S  (3 * HOUR_SECONDS) /* a stop can start with a partial hour */
 #define RECENT_S (8 * HOUR_SECONDS) /* an older end is no news */
 
-#define LEVEL_CALM_HOURS 6
+#define LEVEL_CALM_HOURS 12
 #define MEMORY_DAYS      28 /* after which an offset is the new level */
 /* Times the normal departure: beside sensors of its quantity, and otherwise. */
 #define MARGIN      1.5f
@@ -187,17 +187,23 @@ static void seek_start(struct trial *trial, size_t hour) {
     const size_t day = find_usual_day(trial, hour);
     const struct testimony heard = witness_hear(table, model, day, hour);
     const float signal = witness_signal(table, model, trial->sensor, day, hour);
-    const float residual = witness_residual(model, &heard, signal);
+    const float residual = is_level(model) || model->error <= WITNESS_CLOSE
+                               ? witness_residual(model, &heard, signal)
+                               : 0;
     const size_t side = residual > 0;
-    const float level_max =
-        fabsf(residual) > FAR ? FAR_STEP_MAX : LEVEL_STEP_MAX;
 
+    /* The sum of a level follows its residual, but rises only slowly. */
     for (size_t i = 0; i < 2 && !isnan(residual); i++) {
-        float step = (i == 0 ? -residual : residual) - SLACK;
+        float own = i == 0 ? -residual : residual;
+        float sum = trial->sums[i];
 
-        trial->from[i] = trial->sums[i] > 0 ? trial->from[i] : hour;
-        trial->sums[i] += is_level(model) ? fminf(step, level_max) : step;
-        trial->sums[i] = fminf(fmaxf(trial->sums[i], 0), LIMIT);
+        trial->from[i] = is_level(model) && own <= SLACK ? hour + 1
+                         : sum > 0                       ? trial->from[i]
+                                                         : hour;
+        sum = is_level(model)
+                  ? fminf(sum + (own > FAR ? FAR_STEP : LEVEL_STEP), own)
+                  : sum + own - SLACK;
+        trial->sums[i] = fminf(fmaxf(sum, 0), LIMIT);
     }
     if (!is_stop(model, &heard, signal) &&
         (!(fabsf(residual) > SLACK) || trial->sums[side] < LIMIT ||
@@ -256,10 +262,10 @@ static void seek_end(struct trial *trial, size_t hour) {
         trial->calm_count = 0;
     } else if (isnan(heard.low)) { /* its own past is the only witness */
         trial->calm_count += fabsf(signal - peak) <= peak / 4;
-    } else if (excess >= 1) {
-        trial->calm_count = 0;
     } else if (is_level(&model)) {
         trial->calm_count += isnan(signal) ? 0u : 1u;
+    } else if (excess >= 1) {
+        trial->calm_count = 0;
     } else if (heard.low >= WITNESS_TELLING * peak) {
         trial->calm_count += signal > WITNESS_STOPPED * peak &&
                              (!is_above || isfinite(heard.high));

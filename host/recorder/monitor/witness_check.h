@@ -22,6 +22,8 @@
 /* Parts of the peak of an output. */
 #define WITNESS_STOPPED 0.03f  /* standby consumption is no work */
 #define WITNESS_TELLING 0.125f /* less does not show whether it is healthy */
+/* Peers with a larger usual error show only that an output has stopped. */
+#define WITNESS_CLOSE 0.15f
 
 enum witness_kind {
     WITNESS_OTHER,

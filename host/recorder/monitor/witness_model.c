@@ -23,7 +23,7 @@
 
 #define ERROR_MIN   0.05f
 #define ERROR_MAX   0.5f
-#define LEVEL_ERROR 0.28f
+#define LEVEL_ERROR 0.2f
 
 /* Yesterday may contain the start of a fault, so it is not learned yet. */
 struct lesson {
@@ -431,13 +431,16 @@ static bool fit_output(const struct lesson *lesson, size_t sensor,
     failures = measure_failures(model, &past);
     /*
      * Machines fail one at a time, but work together. A brake or a bypass does
-     * the opposite. Any loads can run together for a few days, and a part is
-     * proportional to its total until the weekend.
+     * the opposite. Any loads can run together for a few days, a part is
+     * proportional to its total until the weekend, and rooms are roughly as
+     * bright as each other until the sky clears.
      */
     if (!isfinite(distance) || model->error > ERROR_MAX ||
         60 * past.lone_count > past.busy_count ||
         past.known_count <=
-            (model->peer_count > 1 ? 4 * DAY_HOURS : 7 * DAY_HOURS - 2)) {
+            (model->peer_count > 1 && model->error <= WITNESS_CLOSE
+                 ? 4 * DAY_HOURS
+                 : 7 * DAY_HOURS - 2)) {
         return false;
     }
     /* One vane can stay just east of north, while the others are west of it. */

@@ -131,7 +131,15 @@ float witness_signal(const struct witness_table *table,
 
 /* ---- testimony ---------------------------------------------------------- */
 
-/* A level may stay as it was, or follow any of its peers. */
+static bool is_faulty(const struct witness_table *table, size_t sensor,
+                      size_t hour) {
+    return witness_fault_covers(
+        witness_faults_find(table->group->faults,
+                            table->group->members[sensor].id),
+        witness_time(table, hour));
+}
+
+/* A level may stay as it was, or follow any of its healthy peers. */
 static struct testimony hear_levels(const struct witness_table *table,
                                     const struct witness_model *model,
                                     size_t day, size_t hour) {
@@ -141,8 +149,10 @@ static struct testimony hear_levels(const struct witness_table *table,
         float own = model->gains[i] *
                     witness_signal(table, model, model->peers[i], day, hour);
 
-        all.low = own < all.low ? own : all.low;
-        all.high = own > all.high ? own : all.high;
+        if (!is_faulty(table, model->peers[i], hour)) {
+            all.low = own < all.low ? own : all.low;
+            all.high = own > all.high ? own : all.high;
+        }
     }
     return all;
 }
@@ -152,7 +162,6 @@ static struct testimony hear_outputs(const struct witness_table *table,
                                      const struct witness_model *model,
                                      size_t hour) {
     struct testimony working[WITNESS_PEER_MAX];
-    const struct witness_group *group = table->group;
     const float peak = fabsf(model->peak);
     struct testimony all;
     unsigned count = 0;
@@ -166,11 +175,7 @@ static struct testimony hear_outputs(const struct witness_table *table,
         if (!(expected > WITNESS_STOPPED * peak)) {
             /* A broken peer does not show that it is time to rest. */
             voter_count +=
-                !isnan(value) &&
-                !witness_fault_covers(
-                    witness_faults_find(group->faults,
-                                        group->members[model->peers[i]].id),
-                    witness_time(table, hour));
+                !isnan(value) && !is_faulty(table, model->peers[i], hour);
             continue;
         }
         for (; at != 0 && working[at - 1].expected > expected; at--) {
@@ -220,6 +225,7 @@ float witness_residual(const struct witness_model *model,
     if (testimony->expected < WITNESS_TELLING * fabsf(model->peak)) {
         return 0;
     }
-    return (signal - nearest) /
-           (model->error * (fabsf(nearest) + model->headroom));
+    return (signal - nearest) / model->error /
+           (fabsf(model->peak) > 0 ? fabsf(nearest) + model->headroom
+                                   : fmaxf(fabsf(nearest), model->headroom));
 }
