@@ -151,11 +151,13 @@ int meter_check_leak(const struct watcher *watcher, size_t index,
         rate = sensor_value(sensor, rate);
         (void)snprintf(
             change->text, sizeof change->text,
-            "consumption has not fallen below %s per hour, "
-            "although it usually falls to %s or less; check for a "
+            "consumption has not fallen below %.15g per hour, "
+            "although it usually falls to %.15g or less; check for a "
             "leak or a device that was left on",
-            witness_format(rate, rate, texts[0]),
-            witness_format(sensor_value(sensor, usual.base), rate, texts[1]));
+            strtod(witness_format(rate, rate, texts[0]), NULL),
+            strtod(witness_format(sensor_value(sensor, usual.base), rate,
+                                  texts[1]),
+                   NULL));
     }
     return QRES_OK;
 }
