@@ -124,6 +124,76 @@ def routine_peaks_become_usual(site):
     assert 0 < len(messages) < 10 and not any("again" in x for x in messages), messages
 
 
+def replay_hours(site, hours, list_rows, step_s=HOUR, words=("--watch-days", "0")):
+    """Sends 16 days of history, and then rows on time. Returns the new alerts."""
+    def send_range(first_s, last_s):
+        site.write("".join(f"{line} {at}000000000\n"
+                           for at in range(first_s, last_s + 1, step_s)
+                           for line in list_rows((at - NOON) / HOUR)))
+
+    start(site, *words)
+    send_range(NOON - 16 * DAY_S, NOON)
+    send(site, NOON + 1)
+    first = len(site.hook.accepted)
+    for at in range(NOON + HOUR, NOON + hours * HOUR + 1, HOUR):
+        site.advance(at)
+        send_range(at - HOUR + step_s, at)
+        send(site, at + 1)
+    return [each["message"].splitlines()[0] for each in site.hook.accepted[first:]
+            if each["kind"] == "incident" and each["repeat"] == 0]
+
+
+def a_stable_range_is_a_limit(site):
+    """After the first fault, a weak finding alone opens no incident."""
+    def list_rows(hours):
+        cycle = 5 * math.sin(hours * 2 * math.pi / 17)
+        weather = 5 * math.cos((hours - 38) * math.pi / 120)
+        rows = {"first": cycle + 20 * (hours == 4),
+                "second": cycle + 3 * (21 <= hours <= 22),
+                "spike": cycle + 3 * (hours == 38),
+                "outdoor": cycle + weather + 3 * (38 <= hours <= 39)}
+        return [f"{name} x={50 + x + draw.gauss(0, 0.3):.2f}"
+                for name, x in rows.items()]
+
+    draw = random.Random(1)
+    alerts = replay_hours(site, 42, list_rows)
+    assert [each.split()[0] for each in alerts] == ["first", "second"], alerts
+
+
+def noise_passes_no_stable_range(site):
+    """It has long tails in one field, and is coarsely rounded in the other."""
+    draw = random.Random(1)
+    alerts = replay_hours(site, 7 * 24, lambda hours: [
+        f"line,id=m{i} x={50 + draw.expovariate(1) - draw.expovariate(1):.2f},"
+        f"y={draw.gauss(50, 0.4):.0f}" for i in range(60)])
+    assert len(alerts) <= 1, alerts
+
+
+def peaks_from_just_below_zero_are_ordinary(site):
+    """Machines work at -1, and jump to ever new values whenever they idle."""
+    def list_rows(hours):
+        top = 45 if hours < 0 else 90
+        values = [draw.uniform(20, top) if (hours + 5 * i) % 23 < 1.5
+                  else draw.gauss(-1, 0.02) for i in range(4)]
+        return [f"farm,id=m{i} x={x:.2f}" for i, x in enumerate(values)]
+
+    draw = random.Random(1)
+    alerts = replay_hours(site, 96, list_rows, 600)
+    assert not alerts, alerts
+
+
+def a_reported_stop_makes_no_usual_rest_a_fault(site):
+    """Pumps rest together for three hours of every third day. One also stops alone."""
+    def list_rows(hours):
+        flow = (90 + 8 * math.sin(hours / 3)) * (not 30 <= hours % 71 < 33)
+        return [f"pump,id=p{i} x={flow * draw.gauss(1, 0.01) * is_working:.1f}"
+                for i, is_working in enumerate([not 2 <= hours < 17, True, True, True])]
+
+    draw = random.Random(1)
+    alerts = replay_hours(site, 5 * 24, list_rows, words=())
+    assert len(alerts) == 1 and "p0 x: reads 0 " in alerts[0], alerts
+
+
 def entity(name, device_class, domain="binary_sensor"):
     return lambda is_on: (
         f"{domain}.{name},domain={domain},entity_id={name} value={is_on:d},"
@@ -237,6 +307,10 @@ CASES = [
     a_reported_fault_never_becomes_usual,
     only_a_daily_level_is_accepted_by_an_acknowledgement,
     routine_peaks_become_usual,
+    a_stable_range_is_a_limit,
+    noise_passes_no_stable_range,
+    a_reported_stop_makes_no_usual_rest_a_fault,
+    peaks_from_just_below_zero_are_ordinary,
     a_declared_alarm_is_reported_each_time,
     an_alarm_in_a_table_spans_restarts,
     a_sensor_that_sends_only_its_alarm_notifies_each_time,

@@ -74,7 +74,7 @@ static void allow_peaks(const struct qres_anomaly *detector,
     const struct qres_anomaly_baseline *baseline = &detector->baseline;
     double peak;
 
-    if (baseline->known_count == 0 || baseline->known[0].low < 0) {
+    if (!baseline_starts_at_zero(baseline)) {
         return;
     }
     peak = ldexp((double)baseline->known[baseline->known_count - 1].high,
@@ -111,6 +111,11 @@ static void note_range(struct stored_detector *own,
     const struct qres_anomaly_baseline *baseline = &own->state.baseline;
     struct usual_range range = {.low = reading->low, .high = reading->high};
 
+    /* Its earlier rests were usual, even if this one is reported. */
+    if (own->history.zeros > own->history.run + 1 + own->history.samples / 64) {
+        range.low = fmin(range.low, 0);
+        range.high = fmax(range.high, 0);
+    }
     if (own->usual.low < own->usual.high) {
         range.low = fmin(range.low, own->usual.low);
         range.high = fmax(range.high, own->usual.high);

@@ -113,7 +113,14 @@ static double find_daily_mean(const struct qres_anomaly_baseline *baseline) {
     return hours != 0 ? sum / hours : (double)baseline->level;
 }
 
-/* Like power or light, it is never negative, and mostly far below its peaks. */
+/* A machine at rest can read slightly less, as with its standby power. */
+bool baseline_starts_at_zero(const struct qres_anomaly_baseline *baseline) {
+    return baseline->known_count != 0 &&
+           baseline->known[0].low >=
+               -(baseline->known[baseline->known_count - 1].high / 16);
+}
+
+/* Like power or light, it starts at zero, and is mostly far below its peaks. */
 bool gauge_has_bursts(const struct gauge *gauge,
                       const struct stored_detector *detector) {
     const struct qres_anomaly_baseline *baseline;
@@ -127,7 +134,7 @@ bool gauge_has_bursts(const struct gauge *gauge,
     if (gauge->is_load) { /* unless it is steady, like that of a pump */
         return 2 * (double)baseline->scale > fabs(mean);
     }
-    return baseline->known[0].low >= 0 &&
+    return baseline_starts_at_zero(baseline) &&
            (double)baseline->known[0].low <= 0.75 * mean &&
            (double)baseline->scale > 3 * mean;
 }

@@ -214,7 +214,9 @@ bool gauge_has_tripped(const struct row_check *check, struct gauge *gauge);
 double detector_measure_mean(const struct stored_detector *detector);
 /* Whether it is exempt from automatic alerts. */
 bool gauge_is_ignored(const struct row_check *check, struct gauge *gauge);
-/* After that call: whether its quantity has bursts in this detector. */
+/* Whether its known values are at most slightly negative. */
+bool baseline_starts_at_zero(const struct qres_anomaly_baseline *baseline);
+/* After gauge_is_ignored(): whether it has bursts in this detector. */
 bool gauge_has_bursts(const struct gauge *gauge,
                       const struct stored_detector *detector);
 /* Whether it runs away with other devices, of which one has reported that. */

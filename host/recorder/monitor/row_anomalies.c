@@ -14,6 +14,10 @@
 #define CLEAR_SCORE     (3 * QRES_ANOMALY_ONE) /* noise hardly reaches it */
 #define EPISODE_SAMPLES 64
 #define CONSTANT_DAYS   2 /* a night or a day of rest is ordinary */
+#define STABLE_DAYS     14
+#define QUIET_MS        (7 * 864e5)
+#define LIMIT_MARGIN    0.1 /* of a stable range */
+#define CONFIRMING_ROWS 16
 
 /* Whether it is a first change that would open an event in a lone series. */
 static bool ends_constant(const struct row_anomaly *found, double discount) {
@@ -30,6 +34,52 @@ static bool is_excused(const struct row_anomaly *found,
     return found->evidence.strength < 1 &&
            (peers->has_switch || (peers->value_count >= PEER_QUORUM &&
                                   found->event.score < CLEAR_SCORE));
+}
+
+/*
+ * Unlike the weather, a regulated quantity keeps its average and its range. Its
+ * range is then a limit, however gently a value passes it.
+ */
+static void apply_stable_range(struct row_anomaly *found) {
+    struct stored_detector *own = found->gauge->anomaly;
+    const struct qres_anomaly_baseline *baseline = &own->state.baseline;
+    const struct qres_anomaly_range *averages =
+        &baseline->envelopes[QRES_ANOMALY_LEVEL].known;
+    const struct qres_anomaly_event *event = &found->event;
+    struct anomaly_evidence *evidence = &found->evidence;
+    double excess = (double)event->observed - (double)event->nearest;
+    double width;
+    double margin;
+
+    if (found->is_minor || own->history.probation == 0 ||
+        baseline->known_count == 0 || evidence->age_days < STABLE_DAYS ||
+        averages->low > averages->high ||
+        (double)evidence->time_ms - (double)own->finding_ms < QUIET_MS) {
+        return;
+    }
+    width = (double)baseline->known[baseline->known_count - 1].high -
+            (double)baseline->known[0].low;
+    if ((double)averages->high - (double)averages->low >= width / 4) {
+        return;
+    }
+    /* Noise and rounding must not pass the limit. */
+    margin =
+        fmax(LIMIT_MARGIN * width,
+             fmax((double)baseline->noise, 2 * (double)baseline->resolution)) /
+        evidence->sensitivity;
+    if (event->kind != QRES_ANOMALY_RANGE && event->kind != QRES_ANOMALY_RARE) {
+        anomaly_set_limits(&own->history, &own->state, margin);
+    } else if (fabs(excess) <= margin) {
+        return;
+    } else if (event->kind == QRES_ANOMALY_RARE) {
+        evidence->strength = 1;
+        own->history.probation = 0;
+    } else {
+        /* Noise has lone spikes, so another row must soon confirm it. */
+        *(excess > 0 ? &own->history.high : &own->history.low) = ldexp(
+            (double)event->nearest + copysign(margin, excess), event->exponent);
+        own->history.probation = CONFIRMING_ROWS + 1;
+    }
 }
 
 void monitor_weigh_anomaly(const struct row_check *check, struct gauge *gauge,
@@ -63,6 +113,7 @@ void monitor_weigh_anomaly(const struct row_check *check, struct gauge *gauge,
     found.evidence = anomaly_weigh(&gauge->anomaly->history,
                                    &gauge->anomaly->state, found.series, event,
                                    check->monitor->sensitivity, discount);
+    apply_stable_range(&found);
     found.is_minor |=
         !found.is_stuck && gauge_follows_peers(check, gauge, &found.evidence);
     found.is_withheld = !has_tripped && !ends_constant(&found, discount) &&
