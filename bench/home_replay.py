@@ -1,7 +1,6 @@
 """home_replay.py: replays the log of a home through qresd, as if it were live."""
 
 import json
-import re
 import sys
 import tempfile
 import threading

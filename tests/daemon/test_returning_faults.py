@@ -113,7 +113,8 @@ def routine_peaks_become_usual(site):
         for hour in range(0, 24, 3):
             times = range(last_s + step_s, NOON + day * DAY_S + hour * HOUR + 1, step_s)
             last_s = times[-1] if times else last_s
-            lines = [f"{name} load={draw.gauss(20, 0.2) + 9 * is_peak:.1f} {at}000000000"
+            lines = [f"{name} load={draw.gauss(20, 0.2) + 9 * is_peak:.1f} "
+                     f"{at}000000000"
                      for at in times for name, is_peak in (
                          ("job", at % DAY_S < 2 * step_s),
                          ("spikes", day > 3 and at % DAY_S == 0))]

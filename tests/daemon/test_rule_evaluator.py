@@ -312,7 +312,7 @@ def a_sampled_value_fires_once(site):
                "often": range(0, 200, 25), "door": (0, 200, 2000)}
     site.begin("low: k:low = 1", options=QUIET)
     site.send(0.5, "k,d=door low=0")
-    for minute, name in sorted((at, name) for name in minutes for at in minutes[name]):
+    for minute, name in sorted((at, own) for own in minutes for at in minutes[own]):
         site.set_clock(NOON + 60 * (minute + 1))
         site.send(minute + 1, f"k,d={name} low=1")
     site.expect(3000, *(f"{{d={name}}}" for name in minutes))

@@ -166,7 +166,8 @@ The rest are counted, and reported as one event per kind and stream, at most onc
 minute and 60 per minute in all. `anomaly` events, also those of columns, have a
 separate allowance of the same size.
 `incident` and `resolved` events each have an allowance of 60 per minute
-in all, which leak, smoke and gas alarms do not need. The events of [late rows](../guides/alerting.md#late-rows) are only
+in all, which leak, smoke and gas alarms do not need. The events of
+[late rows](../guides/alerting.md#late-rows) are only
 logged.""",
     "Sensor events": """\
 These come from the hourly comparison of the recorder's columns, or from
