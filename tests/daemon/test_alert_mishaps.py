@@ -153,6 +153,7 @@ def lose_the_broker(site):
 
 def a_lost_broker_covers_its_devices_until_they_can_report(_):
     with make_site() as site:
+        site.dilation = 1  # or undated rows would see steps of the clock
         lose_the_broker(site)
 
 

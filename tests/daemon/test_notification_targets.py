@@ -386,7 +386,8 @@ def only_lasting_forwarding_failures_reach_people(node):
     assert not hook.posts
     rule = "--rule", "hot: x:t > 1"
     server = start(node, *words, *rule, speed=300)
-    expect(hook.wait(1)["title"], "Forwarding has failed")
+    # On this fast clock, a slow start is also reported as a stop of the recording.
+    node.wait_for(lambda: "Forwarding has failed" in [p["title"] for p in hook.posts])
     with type(node)(node.folder) as locked_out:  # it must end no alert
         locked_out.start("--stdin", "x", *words, *rule, QRES_CLOCK=clock(NOON, 1))
         expect(locked_out.process.finish(), 3)
