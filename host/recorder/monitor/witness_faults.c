@@ -229,9 +229,11 @@ int witness_faults_save(const struct witness_faults *faults, const char *path,
 
 const char *witness_format(double value, double scale,
                            char out[WITNESS_NUMBER_SIZE]) {
+    double size = fabs(scale);
     int decimals = 0;
 
-    for (double size = fabs(scale); size < 100 && decimals < 6; size *= 10) {
+    while (size < 100 && decimals < 6) {
+        size *= 10;
         decimals++;
     }
     (void)snprintf(out, WITNESS_NUMBER_SIZE, "%.*f", decimals, value);

@@ -383,15 +383,18 @@ static void select_members(struct notifier_target *target,
              entry != NULL; entry = entry->progress[lane].link.next) {
             if (entry == lead) {
                 leading = rank_member(target, lead, turns);
-            } else if (can_join(target, entry, lead)) {
-                entry->progress[lane].is_interim = is_flapping(target, entry);
-                add_place(roster, rank_member(target, entry, turns),
-                          NOTIFICATION_PART_MAX - 1);
-                if (target->config.type->lists_parts) {
-                    entry->progress[lane].tally.window_ms = 0;
-                } else {
-                    enlist(target, entry, lead, census);
-                }
+                continue;
+            }
+            if (!can_join(target, entry, lead)) {
+                continue;
+            }
+            entry->progress[lane].is_interim = is_flapping(target, entry);
+            add_place(roster, rank_member(target, entry, turns),
+                      NOTIFICATION_PART_MAX - 1);
+            if (target->config.type->lists_parts) {
+                entry->progress[lane].tally.window_ms = 0;
+            } else {
+                enlist(target, entry, lead, census);
             }
         }
     }
