@@ -108,12 +108,14 @@ static const char *explain_selector(const struct rule *rule,
         ("the field has had no value of this type; check the sensor and the "
          "rule's value")};
 
+    /* Its stored rows in the earlier unit can still match. */
+    if (rule->has_unit_alert && rule->match != MATCH_FIELD &&
+        rule_count_series(rule) == 0) {
+        return "its entity has changed its unit; see the alert about this rule";
+    }
     if (rule->match == MATCH_VALUE ||
         (rule->match != MATCH_FIELD && rule_count_series(rule) != 0)) {
         return NULL;
-    }
-    if (rule->has_unit_alert && rule->match != MATCH_FIELD) {
-        return "its entity has changed its unit; see the alert about this rule";
     }
     (void)snprintf(out, HOOK_TEXT_SIZE, "%s%s", problems[rule->match],
                    has_literal_star(&rule->setting->selector)

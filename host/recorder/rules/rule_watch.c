@@ -505,6 +505,9 @@ static const char *find_problem(const struct rule *rule,
                "raise max-series or max-streams, or remove tags whose values "
                "keep changing";
     }
+    if (rule->has_unit_alert && rule_count_series(rule) == 0) {
+        return NULL;
+    }
     if (rule->match != MATCH_VALUE &&
         (rule->setting->is_no_data || rule->lost_count != 0 ||
          rule->has_unit_alert ||
