@@ -296,6 +296,33 @@ def a_buffer_that_fills_a_long_gap_is_no_import(site):
     site.check(["f1500", "r1600"], [])
 
 
+def an_upload_into_the_gap_after_an_import_is_reported(site):
+    history = [(at, 9 * (at % 600 < 30)) for at in range(-3 * DAY, -1000, 10)]
+    upload = with_values(calm(-400, -300), -360, -331, 9)
+    live, recent = [(0, 0)], calm(-5, -1)
+    # The requests of one device; a number is a pause, and None a crash.
+    forms = ((history, live, upload), (history, recent, upload),
+             (live, history, [(0.1, 0)], upload), (live, history, 2, upload),
+             (history, live, None, upload), (history[::-1], live, upload),
+             (history, live, calm(-1009, -401) + upload),
+             (live, history, 2, with_values(calm(-50, -10), -45, -31, 9)))
+    site.watch(WARM)
+    for number, form in enumerate(forms):
+        now, name = 5 * number + 1, f"k,d={number}"
+        for part in form:
+            if part is None:
+                site.kill()
+                site.watch(WARM)
+            elif isinstance(part, int):
+                site.wait(part)
+            else:
+                site.put(now + 0.1, [(now + at, value) for at, value in part], name)
+        start, end = (-360, -330) if form[-1][-1] == upload[-1] else (-45, -30)
+        events = [f"f{now + start}", f"r{now + end}"]
+        site.check(events, events if start == -45 else [])
+        assert (now + start, now + end, "9") in site.alerts(), (number, site.alerts())
+
+
 def without_late_after_old_rows_reach_everyone(site):
     site.watch(WET, options=("--late-after=off",))
     site.put(1, [(1, 0), (-2 * DAY, 1), (-2 * DAY + 5, 0)])
@@ -375,6 +402,7 @@ CASES = (
     a_first_batch_reports_its_excursions_to_people,
     an_import_is_silent_in_any_order,
     a_buffer_that_fills_a_long_gap_is_no_import,
+    an_upload_into_the_gap_after_an_import_is_reported,
     without_late_after_old_rows_reach_everyone,
     a_much_worse_value_is_news_only_for_people,
     late_rows_correct_the_worst_value,

@@ -34,7 +34,8 @@ struct late_review {
 /* ---- loads -------------------------------------------------------------- */
 
 static void forget_samples(struct late_load *load) {
-    load->from_ms = load->prompt_ms = load->withheld_ms = LATE_NONE;
+    load->from_ms = load->to_ms = LATE_NONE;
+    load->prompt_ms = load->withheld_ms = LATE_NONE;
     load->attempts = 0;
 }
 
@@ -77,8 +78,10 @@ static void await_review(struct rule_set *set, struct rule_series *series,
     rule_state_touch(&set->state, series);
 }
 
-/* The last arrival of an import in that stream, or NULL. */
-static int64_t *find_import_s(struct rule_set *set, const char *stream) {
+/* The last arrival of an import in the stream of the series, or NULL. */
+static int64_t *find_import_s(struct rule_set *set,
+                              const struct rule_series *series) {
+    const char *stream = rule_state_subject(&set->state, series).stream;
     uint32_t number = name_table_find(&set->streams, qres_cell_of(stream));
 
     return number != NAME_NONE &&
@@ -91,20 +94,49 @@ static void note_import(struct rule_set *set, struct rule_series *series,
                         const struct rule_row *row) {
     struct late_load *load = series->late;
 
-    if (!load->is_import) {
+    if (!load->is_import || load->to_ms != LATE_NONE) {
         load->is_import = true;
         forget_samples(load);
         rule_state_touch(&set->state, series);
     } else if (row->time_ms != load->mark_ms &&
                !rule_time_is_unset(row->time_ms)) {
         /* One old sample may be a retained message, or a wrong clock. */
-        int64_t *import_s =
-            find_import_s(set, rule_state_subject(&set->state, series).stream);
+        int64_t *import_s = find_import_s(set, series);
 
         if (import_s != NULL) {
             *import_s = row->now_s;
         }
     }
+}
+
+/*
+ * Notes up to which timestamp an import that has paused can continue. If it has
+ * supplied the newest sample, the device's own rows follow that.
+ */
+static void bound_import(struct rule_set *set, struct rule_series *series) {
+    struct late_load *load = series->late;
+
+    if (load->to_ms == LATE_NONE) {
+        load->to_ms =
+            load->newest_ms >= series->last_ms
+                ? series->last_ms
+                : rule_min(load->newest_ms + LATE_GAP_MS, load->seen_s * 1000);
+        rule_state_touch(&set->state, series);
+    }
+}
+
+/* Whether an older sample can be part of the series' import. Ends it if not. */
+static bool joins_import(struct rule_set *set, struct rule_series *series,
+                         const struct rule_row *row) {
+    struct late_load *load = series->late;
+
+    if (llabs(row->now_s - load->seen_s) >= UPLOAD_PAUSE_S) {
+        bound_import(set, series);
+    }
+    if (row->time_ms > load->to_ms) {
+        load->seen_s = 0; /* the sample starts another load */
+    }
+    return llabs(row->now_s - load->seen_s) < LOAD_PAUSE_S;
 }
 
 void rule_late_note(struct rule_set *set, struct rule_series *series,
@@ -119,8 +151,8 @@ void rule_late_note(struct rule_set *set, struct rule_series *series,
     struct late_load *load = series->late;
 
     /* Repaired rows must not prolong an import. */
-    if (is_older && !is_late && load != NULL && load->is_import &&
-        llabs(row->now_s - load->seen_s) < LOAD_PAUSE_S) {
+    if (is_older && load != NULL && load->is_import &&
+        joins_import(set, series, row) && !is_late) {
         return;
     }
     if (series->rule->setting->is_no_data ||
@@ -164,21 +196,27 @@ void rule_late_withhold(struct rule_set *set, struct rule_series *series) {
     }
 }
 
-bool rule_late_continues_import(struct rule_series *series,
+bool rule_late_continues_import(struct rule_set *set,
+                                struct rule_series *series,
                                 const struct rule_row *row) {
     struct late_load *load = series->late;
     const struct arrival_pace *pace = &series->pace;
-    int64_t delay_s = row->now_s - row->time_ms / 1000;
-
-    /* An import that is older than the series has not supplied its last row. */
-    if (!load->is_import || load->mark_ms != series->last_ms ||
+    const int64_t delay_s = row->now_s - row->time_ms / 1000;
+    const bool is_live =
         llabs(row->now_s - load->seen_s) >= BURST_PAUSE_S ||
         delay_s < BURST_PAUSE_S ||
         (pace->period_s != 0 && llabs(delay_s - pace->usual_delay_s) <=
-                                    pace->period_s + BURST_PAUSE_S)) {
+                                    pace->period_s + BURST_PAUSE_S);
+
+    if (load->is_import &&
+        (is_live || row->time_ms - series->last_ms > LATE_GAP_MS)) {
+        bound_import(set, series);
+    }
+    /* An import that is older than the series has not supplied its last row. */
+    if (!load->is_import || is_live || load->mark_ms != series->last_ms) {
         return false;
     }
-    load->mark_ms = row->time_ms;
+    load->mark_ms = load->newest_ms = row->time_ms;
     load->seen_s = row->now_s;
     return true;
 }
@@ -421,13 +459,13 @@ static bool is_due(const struct rule_set *set, const struct rule_series *series,
            llabs(now_s - load->first_s) >= LOAD_PAUSE_S;
 }
 
+/* A new series can have only recent rows in the import of its stream. */
 static bool belongs_to_import(struct rule_set *set,
                               const struct rule_series *series) {
-    const int64_t *import_s =
-        find_import_s(set, rule_state_subject(&set->state, series).stream);
+    const int64_t *import_s = find_import_s(set, series);
 
-    return series->late->is_late && import_s != NULL &&
-           *import_s > series->late->first_s - LOAD_PAUSE_S;
+    return series->late->is_late && series->late->withheld_ms != LATE_NONE &&
+           import_s != NULL && *import_s > series->late->first_s - LOAD_PAUSE_S;
 }
 
 /* A late sample of a second series can complete the condition of others. */
@@ -436,7 +474,7 @@ static void take_from_partner(struct rule_set *set, struct rule_series *series,
     const struct rule_series *second = rule_partner_find(set, series);
 
     if (second != NULL && !series->rule->setting->is_no_data &&
-        is_due(set, second, now_s) && !belongs_to_import(set, second) &&
+        is_due(set, second, now_s) &&
         claim_load(set, series, second->late->seen_s) != NULL &&
         !series->late->is_import) {
         await_review(set, series, second->late->from_ms, second->last_ms);

@@ -13,12 +13,14 @@
 /* In the events of such an excursion, and in the text of its alert. */
 #define LATE_WORDS "; from late rows"
 #define LATE_NONE  INT64_MAX /* in place of a timestamp */
+/* A longer step between samples is a gap, which a buffer may fill later. */
+#define LATE_GAP_MS INT64_C(7200000)
 
 /* The recent late samples of a series. Only such a series has one. */
 struct late_load {
     /* The samples that meet the condition, and await their review. */
     int64_t from_ms; /* or LATE_NONE */
-    int64_t to_ms;
+    int64_t to_ms; /* for an import: the last that can join it; or LATE_NONE */
     int64_t prompt_ms;   /* the oldest within `late-after`; or LATE_NONE */
     int64_t withheld_ms; /* no later alert with LATE_WORDS was sent; likewise */
     int64_t mark_ms;     /* the last to arrive; the store must have it */
@@ -40,7 +42,8 @@ void rule_late_note(struct rule_set *set, struct rule_series *series,
 /* For an alert of late rows that has just ended without any event. */
 void rule_late_withhold(struct rule_set *set, struct rule_series *series);
 /* Whether a row that is not late still belongs to the series' import. */
-bool rule_late_continues_import(struct rule_series *series,
+bool rule_late_continues_import(struct rule_set *set,
+                                struct rule_series *series,
                                 const struct rule_row *row);
 /* The older samples came from a clock that was set back. */
 void rule_late_cancel(struct rule_set *set, struct rule_series *series);

@@ -262,17 +262,18 @@ static void parse_load(struct record *record) {
         (series->late = malloc(sizeof *series->late)) == NULL) {
         return;
     }
-    *series->late = (struct late_load){.is_import = (numbers[0] & 1) != 0,
-                                       .is_late = (numbers[0] & 2) != 0,
-                                       .newest_meets = (numbers[0] & 4) != 0,
-                                       .seen_s = numbers[1],
-                                       .first_s = numbers[1],
-                                       .from_ms = numbers[2],
-                                       .to_ms = numbers[3],
-                                       .newest_ms = numbers[3],
-                                       .prompt_ms = numbers[4],
-                                       .withheld_ms = numbers[5],
-                                       .mark_ms = series->last_ms};
+    *series->late =
+        (struct late_load){.is_import = (numbers[0] & 1) != 0,
+                           .is_late = (numbers[0] & 2) != 0,
+                           .newest_meets = (numbers[0] & 4) != 0,
+                           .seen_s = numbers[1],
+                           .first_s = numbers[1],
+                           .from_ms = numbers[2],
+                           .to_ms = numbers[3],
+                           .newest_ms = rule_min(numbers[3], series->last_ms),
+                           .prompt_ms = numbers[4],
+                           .withheld_ms = numbers[5],
+                           .mark_ms = series->last_ms};
     record->state->has_loads = true;
 }
 

@@ -18,7 +18,6 @@
 #define BURST_MAX_S     300  /* or only outages would start a fast sender's */
 #define AWAIT_MIN_S     3600 /* for a row that a short downtime has cost */
 #define UNDATED_PAUSE_S 2    /* ends the backlog of a file without timestamps */
-#define GAP_MIN_S       7200 /* of a gap that a buffer may fill days later */
 #define GAP_KEPT_S      86400
 #define IMPORT_WAIT_S   600 /* for the late rows of other series to end */
 
@@ -241,7 +240,7 @@ static void note_lateness(struct rule_set *set, struct rule_series *series,
     series->is_late = is_late;
     series->is_backlog =
         is_late || (row->is_history && !row->has_own_time) ||
-        (series->late != NULL && rule_late_continues_import(series, row));
+        (series->late != NULL && rule_late_continues_import(set, series, row));
 }
 
 /* A device may send a live row before its buffer. A short gap can follow. */
@@ -433,7 +432,7 @@ static void put_reading(struct rule_set *set, struct rule_series *series,
         rule_evaluate_worst(set, series, sample->number);
         return;
     }
-    if (row->time_ms - series->last_ms > GAP_MIN_S * 1000 && !is_first &&
+    if (row->time_ms - series->last_ms > LATE_GAP_MS && !is_first &&
         !series->is_late) {
         note_gap(set, series, row);
     }
