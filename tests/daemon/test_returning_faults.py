@@ -254,6 +254,16 @@ def a_sensor_that_sends_only_its_alarm_notifies_each_time(site):
     assert len({each["alert_id"] for each in site.hook.accepted}) == 5
 
 
+def equal_pauses_of_an_alarm_are_sampling_up_to_an_hour(site):
+    start(site)
+    minutes = {"slow": (0, 120, 240, 360), "uneven": (0, 30, 67, 92),
+               "sampled": (0, 15, 31, 60, 75, 90, 150)}
+    for minute, name in sorted((at, own) for own in minutes for at in minutes[own]):
+        send(site, NOON + 60 * (minute + 1), f"rf,id={name} smoke=1")
+    sent = [each["series"] for each in site.hook.accepted if each["kind"] == "incident"]
+    assert [sent.count(f"{{id={name}}}") for name in minutes] == [4, 4, 2], sent
+
+
 def a_rule_for_an_alarm_adds_no_second_message(site):
     start(site, "--rule", "wet: sink:leak = true")
     for step in range(1, 6):
@@ -315,6 +325,7 @@ CASES = [
     a_declared_alarm_is_reported_each_time,
     an_alarm_in_a_table_spans_restarts,
     a_sensor_that_sends_only_its_alarm_notifies_each_time,
+    equal_pauses_of_an_alarm_are_sampling_up_to_an_hour,
     a_rule_for_an_alarm_adds_no_second_message,
     a_flapping_alarm_is_summarised,
     smoke_does_not_wait_for_a_leak,

@@ -9,6 +9,7 @@ import os
 import random
 import re
 import sys
+from datetime import datetime
 from functools import partial
 
 from harness import NOON, stamp
@@ -298,24 +299,59 @@ def each_alarm_is_a_new_alert(site):
             site.begin(*rules)
 
 
-def irregular_alarms_refute_a_guessed_interval(site):
-    """The first pause alone could be that of a sensor that samples every 30 minutes."""
+def send_alarms(site, minutes):
+    """Returns the start of each device's alerts, and when they were sent."""
+    sent = {name: [] for name in minutes}
     site.begin("leak: rf:alarm = 1", options=QUIET)
-    for minute in 1, 31, 121, 161, 401:
-        site.send(minute, "rf alarm=1")
-        site.expect(minute + 1, *([] if minute == 31 else ["leak is firing"]))
+    rows = sorted((at, name) for name in minutes for at in minutes[name])
+    for minute in sorted({at for at, _ in rows} | {*range(0, int(rows[-1][0]) + 200, 30)}):
+        site.set_clock(NOON + 60 * (minute + 1))
+        if lines := [f"rf,d={name} alarm=1" for at, name in rows if at == minute]:
+            site.send(minute + 1, *lines)
+        wait(site, 1)
+        found = re.findall(r"is firing: alarm\{d=(\w+)\}.* since (\S+Z)", site.log)
+        for name, since in found[sum(map(len, sent.values())):]:
+            start = datetime.fromisoformat(since).timestamp() - NOON
+            sent[name].append((round(start / 60 - 1, 2), minute))
+    assert preview(site, "rf:alarm = 1")["fired"] == len(found)
+    return sent
+
+
+def alarms_after_round_or_equal_pauses_notify(site):
+    prompt = {"half": (0, 30), "six": (0, 360, 720, 1080), "day": (0, DAY),
+              "mixed": (0, 30, 90, 450), "two": (0, 120, 240, 360),
+              "odd": (0, 30, 120, 160, 400), "burst": (0, 0.05, 60)}
+    late = {"hour": (0, 60), "equal": (0, 30, 60), "third": (0, 60, 100),
+            "repeated": (0, 60, 60.05, 300)}
+    assert send_alarms(site, prompt | late) == {
+        **{name: [(at, at) for at in prompt[name] if at % 1 == 0] for name in prompt},
+        "hour": [(0, 0), (60, 210)], "equal": [(0, 0), (30, 30), (60, 150)],
+        "third": [(0, 0), (60, 100), (100, 100)],
+        "repeated": [(0, 0), (60, 60.05), (300, 300)]}
 
 
 def a_sampled_value_fires_once(site):
-    minutes = {"hourly": [*range(0, 600, 60), *range(1000, 3000, 60)],
-               "quarterly": (0, 362, 719, 1440, 1801), "daily": (0, DAY, 2 * DAY),
-               "often": range(0, 200, 25), "door": (0, 200, 2000)}
-    site.begin("low: k:low = 1", options=QUIET)
-    site.send(0.5, "k,d=door low=0")
-    for minute, name in sorted((at, own) for own in minutes for at in minutes[own]):
-        site.set_clock(NOON + 60 * (minute + 1))
-        site.send(minute + 1, f"k,d={name} low=1")
-    site.expect(3000, *(f"{{d={name}}}" for name in minutes))
+    minutes = {f"every{step}_{lost}": [
+        step * (count + 0.05 * (0, 1, -1)[count % 3]) for count in range(7)
+        if count != lost] for step in (1, 5, 15, 60) for lost in (2, 3, 6)}
+    minutes["outage"] = 0, 60, 120, 180, 420
+    assert send_alarms(site, minutes) == {name: [(0, 0)] for name in minutes}
+
+
+def a_value_that_has_varied_fires_once(site):
+    site.begin("open: k:open = 1", options=QUIET)
+    for minute, value in (1, 0), (2, 1), (200, 1):
+        site.send(minute, f"k open={value}")
+    site.expect(201, "is firing")
+
+
+def lost_readings_hide_no_alarm(site):
+    site.begin("smoke: rf:alarm = 1")
+    for second in range(0, 60, 5):
+        site.send(1 + second / 60, "rf alarm=1")
+    site.expect(100, "is firing", "has no readings")
+    site.send(120, "rf alarm=1")
+    site.expect(121, "healthy", "is firing")
 
 
 def a_downtime_separates_no_alarms(site):
@@ -336,8 +372,10 @@ CASES = (
     a_step_of_the_clock_is_no_elapsed_time,
     a_step_to_the_time_of_a_sender_is_no_silence,
     each_alarm_is_a_new_alert,
-    irregular_alarms_refute_a_guessed_interval,
+    alarms_after_round_or_equal_pauses_notify,
     a_sampled_value_fires_once,
+    a_value_that_has_varied_fires_once,
+    lost_readings_hide_no_alarm,
     a_downtime_separates_no_alarms,
 )
 

@@ -453,8 +453,8 @@ static void match_alarm(void *context, struct alert *alert) {
     }
 }
 
-static const struct alert *find_alarm(struct alert_store *store,
-                                      const struct alert_key *series) {
+const struct alert *incident_find_alarm(struct alert_store *store,
+                                        const struct alert_key *series) {
     struct incident_match match;
 
     begin_match(&match, series);
@@ -462,15 +462,9 @@ static const struct alert *find_alarm(struct alert_store *store,
     return match.found;
 }
 
-bool incident_has_alarm(struct alert_store *store, struct alert_key series) {
-    const struct alert *found = find_alarm(store, &series);
-
-    return found != NULL && found->incident.state != INCIDENT_LATE;
-}
-
 void incident_clear_alarm(struct alert_store *store, struct alert_key series,
                           int64_t time_s, bool is_replaced) {
-    const struct alert *found = find_alarm(store, &series);
+    const struct alert *found = incident_find_alarm(store, &series);
 
     if (found != NULL) {
         struct alert alert = *found;

@@ -440,8 +440,9 @@ bool incident_is_on_device(struct alert_store *store, struct alert_key series);
 
 /* Whether it stands for the alarm of a leak, smoke or gas sensor. */
 bool incident_is_alarm(const struct alert *alert);
-/* Whether such a series has an alarm that is not over. */
-bool incident_has_alarm(struct alert_store *store, struct alert_key series);
+/* The alarm of such a series, if it is not over; or NULL. */
+const struct alert *incident_find_alarm(struct alert_store *store,
+                                        const struct alert_key *series);
 /* Ends that, if it has. If another alarm replaces it, no end is reported. */
 void incident_clear_alarm(struct alert_store *store, struct alert_key series,
                           int64_t time_s, bool is_replaced);

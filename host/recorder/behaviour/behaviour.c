@@ -7,6 +7,7 @@
 
 #include <float.h>
 #include <math.h>
+#include <stdlib.h>
 
 #include "qres/hash.h"
 
@@ -26,7 +27,8 @@
 #define JITTER_MAX_S   30 /* shorter steps need not be regular to be samples */
 #define BRISK_GAP_S    900
 #define BRISK_HOLD_S   600 /* at least; a hub takes minutes to restart */
-#define SPARSE_GAP_S   (18 * HOUR_S) /* longer than a night */
+#define SPARSE_GAP_S   (18 * HOUR_S)    /* longer than a night */
+#define SAMPLING_MAX_S (HOUR_S * 9 / 8) /* of a value that is no new alarm */
 
 static inline int64_t longer_of(int64_t a, int64_t b) {
     return a > b ? a : b;
@@ -36,8 +38,8 @@ static inline int64_t shorter_of(int64_t a, int64_t b) {
     return a < b ? a : b;
 }
 
-static inline bool is_about(uint32_t a_s, uint32_t b_s) {
-    return (a_s > b_s ? a_s - b_s : b_s - a_s) <= b_s / 8 + 1;
+static inline bool is_about(int64_t a_s, int64_t b_s) {
+    return llabs(a_s - b_s) <= b_s / 8 + 1;
 }
 
 static void cast_vote(uint8_t *votes, bool is_for) {
@@ -486,4 +488,35 @@ struct behaviour habits_judge(const struct series_habits *habits,
     found.hold_s =
         overrides.has_hold ? overrides.hold_s : judge_hold(habits, &found);
     return found;
+}
+
+/* ---- sensors that send only their alarm --------------------------------- */
+
+int64_t habits_former_interval_s(const struct series_habits *habits) {
+    const int64_t usual_s = habits->interval_s;
+
+    if (habits->step_s == usual_s) {
+        return usual_s;
+    }
+    return habits->step_s > usual_s ? usual_s * 8 / 9 : usual_s * 9 / 8;
+}
+
+bool alarm_is_new(int64_t pause_s, int64_t previous_s, int64_t repeated_s) {
+    const int64_t intervals_s[] = {previous_s, HOUR_S / 4, HOUR_S};
+
+    for (size_t i = 0; i < 3; i++) {
+        const int64_t interval_s = intervals_s[i];
+        const bool has_lost_sample =
+            repeated_s > interval_s / 2 && is_about(pause_s, 2 * interval_s);
+
+        if (interval_s <= SAMPLING_MAX_S &&
+            (previous_s == 0 || is_about(previous_s, interval_s)) &&
+            (is_about(pause_s, interval_s) || has_lost_sample)) {
+            return false;
+        }
+    }
+    /* A series that has kept repeating its value has had an outage instead. */
+    return pause_s > ALARM_REPEAT_S &&
+           (repeated_s <= previous_s + ALARM_REPEAT_S ||
+            pause_s > repeated_s * 3 / 2);
 }

@@ -139,4 +139,18 @@ void habits_merge(struct series_habits *habits,
 struct behaviour habits_judge(const struct series_habits *habits,
                               struct series_overrides overrides);
 
+/* ---- sensors that send only their alarm --------------------------------- */
+
+#define ALARM_REPEAT_S 630 /* a detector repeats one alarm more often */
+
+/*
+ * Whether a sample is another alarm, rather than a repetition or a value that
+ * is sampled. It follows the last one by `pause_s`, and that one followed its
+ * predecessor by `previous_s`, or is the first if that is 0. `repeated_s` is
+ * the time from the start of the present alarm to the last sample.
+ */
+bool alarm_is_new(int64_t pause_s, int64_t previous_s, int64_t repeated_s);
+/* What `interval_s` was before the last step, if that step was far from it. */
+int64_t habits_former_interval_s(const struct series_habits *habits);
+
 #endif

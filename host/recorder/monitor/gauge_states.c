@@ -16,9 +16,7 @@
 #include "text_csv.h"
 
 #define CONSTANT_S      86400
-#define BURST_S         600        /* in which a sensor repeats one alarm */
-#define SAMPLING_S      (6 * 3600) /* the longest step of a timer */
-#define CHANGE_WINDOW_S 3600       /* further findings join its incident */
+#define CHANGE_WINDOW_S 3600 /* further findings join its incident */
 
 int state_of_word(struct qres_cell word) {
     static const char words[][6] = {"off", "on", "false", "true"};
@@ -57,12 +55,20 @@ static void report_state(const struct row_check *check,
 
 /* ---- alarms ------------------------------------------------------------- */
 
-/* Some detectors send only their alarm, so a pause is all that ends one. */
-static bool is_another_alarm(const struct series_habits *habits) {
-    return habits != NULL && (habits->traits & TRAIT_CHANGED) == 0 &&
-           habits->step_s > BURST_S &&
-           (habits->step_s > SAMPLING_S || habits->steps < 2 ||
-            habits->step_s != habits->interval_s);
+/*
+ * Some detectors send only their alarm, so a pause is all that ends one. Smoke
+ * cannot wait for a third sample, so no first pause counts as sampling.
+ */
+static bool is_another_alarm(const struct series_habits *habits,
+                             const struct alert *present) {
+    if (habits == NULL || (habits->traits & TRAIT_CHANGED) != 0) {
+        return false;
+    }
+    return alarm_is_new(
+        habits->step_s,
+        habits->steps < 2 ? 1 : habits_former_interval_s(habits),
+        present != NULL ? habits->seen_s - habits->step_s - present->start_s
+                        : 0);
 }
 
 void gauge_check_alarm(const struct row_check *check, struct gauge *gauge,
@@ -77,6 +83,8 @@ void gauge_check_alarm(const struct row_check *check, struct gauge *gauge,
     char series[ALERT_TEXT_SIZE];
     const struct alert_key key = {ALERT_ANOMALY, check->monitor->store.stream,
                                   series, 0};
+    const struct alert *present;
+    bool is_another;
     bool is_named;
     bool is_on;
 
@@ -108,12 +116,16 @@ void gauge_check_alarm(const struct row_check *check, struct gauge *gauge,
     if (gauge->alarm == ALARM_NONE || gauge_is_ignored(check, gauge)) {
         return;
     }
-    if (is_another_alarm(habits) && !check->is_late) {
+    present = incident_find_alarm(&hook->alerts, &key);
+    is_another = is_another_alarm(habits, present);
+    if (is_another && !check->is_late) {
         incident_clear_alarm(&hook->alerts, key, check->time_s, true);
     }
     /* A current row is news even if an import has shown the alarm before. */
-    if (check->is_late ? is_change || is_another_alarm(habits)
-                       : !incident_has_alarm(&hook->alerts, key)) {
+    if (is_another ||
+        (check->is_late
+             ? is_change
+             : present == NULL || present->incident.state == INCIDENT_LATE)) {
         report_state(check, gauge,
                      (struct incident_finding){key, .text = texts[gauge->alarm],
                                                .is_alarm = true});

@@ -10,10 +10,8 @@
 #include "settings.h"
 
 /* After a crash, a gate resumes from a time whose changes are still kept. */
-#define GATE_SAVE_MS  (INT64_C(6) * 3600000)
-#define ALARM_PAUSE_S 600 /* a detector repeats one alarm more often */
-#define HOUR_S        3600
-#define DAY_S         (24 * HOUR_S)
+#define GATE_SAVE_MS (INT64_C(6) * 3600000)
+#define BURST_MAX_S  60 /* of the repetitions of a detector's message */
 
 /* ---- values ------------------------------------------------------------- */
 
@@ -213,55 +211,55 @@ static void hold_level(struct rule_set *set, struct rule_series *series,
 
 /* ---- sensors that send only their alarm --------------------------------- */
 
-static bool is_near_multiple(int64_t value, int64_t unit, int64_t slack) {
-    return (value + slack) % unit <= 2 * slack;
-}
-
-/* Whether a pause resembles the previous one or, at first, a usual interval. */
-static bool is_interval(const struct rule_series *series, int64_t pause_s) {
-    const int64_t hours = (pause_s + HOUR_S / 2) / HOUR_S;
-
-    if (pause_s > DAY_S + HOUR_S) {
-        return false;
-    }
-    if (series->alarm_pause_s > ALARM_PAUSE_S) {
-        return llabs(pause_s - series->alarm_pause_s) <= pause_s / 10;
-    }
-    return (pause_s < 2 * HOUR_S && is_near_multiple(pause_s, 300, 10)) ||
-           (hours != 0 && 24 % hours == 0 &&
-            is_near_multiple(pause_s, HOUR_S, pause_s / 100));
-}
-
-/* A series that has long repeated its value has had an outage instead. */
-static bool separates_alarms(const struct rule_state *state,
-                             const struct rule_series *series,
-                             int64_t pause_s) {
-    int64_t repeated_s = (series->last_ms - series->since_ms) / 1000;
-    int64_t silence_s = pause_s;
-
-    /* One pause was only guessed to be an interval. */
-    if (repeated_s <= (int64_t)series->alarm_pause_s + ALARM_PAUSE_S) {
-        repeated_s = 0;
-    }
-    if (state->listening_s > series->last_ms / 1000) {
-        silence_s -= state->downtime_s;
-    }
-    return silence_s > rule_max(ALARM_PAUSE_S, repeated_s * 3 / 2) &&
-           series->loss == LOSS_NONE && !is_interval(series, pause_s);
-}
-
 /* Such a sensor never ends its alert, so its next alarm has to. */
+static void end_alarm(struct rule_set *set, struct rule_series *series) {
+    series->is_superseded = true;
+    set->on_phase(set, series, RULE_OK);
+    series->is_superseded = false;
+}
+
+/* Whether only one pause suggests that the last sample was no alarm. */
+static bool awaits_third_sample(const struct rule_series *series) {
+    return !series->has_varied && series->phase == RULE_FIRING &&
+           series->alarm_pause_s > ALARM_REPEAT_S &&
+           llabs((series->last_ms - series->since_ms) / 1000 -
+                 series->alarm_pause_s) <= 1;
+}
+
+static void make_last_sample_alarm(struct rule_set *set,
+                                   struct rule_series *series) {
+    end_alarm(set, series);
+    begin_condition(set, series, series->last_ms, series->worst);
+    complete_duration(set, series, series->last_ms + 1);
+}
+
 static void note_pause(struct rule_set *set, struct rule_series *series,
                        int64_t pause_s) {
+    const struct rule_state *state = &set->state;
+    const int64_t last_s = series->last_ms / 1000;
+    const int64_t previous_s = series->alarm_pause_s;
+    const int64_t repeated_s = last_s - series->since_ms / 1000;
+    bool is_new;
+
     if (series->has_varied || pause_s == 0) {
         return;
     }
-    series->is_superseded = series->phase == RULE_FIRING &&
-                            separates_alarms(&set->state, series, pause_s);
-    series->alarm_pause_s = (uint32_t)rule_min(pause_s, UINT32_MAX);
-    if (pause_s > ALARM_PAUSE_S) {
+    is_new = alarm_is_new(pause_s, previous_s, repeated_s);
+    /* A downtime hides samples, but a burst shows that there were none. */
+    if (is_new && state->listening_s > last_s &&
+        (repeated_s == 0 || repeated_s >= BURST_MAX_S)) {
+        pause_s -= rule_min(state->downtime_s,
+                            rule_min(state->listening_s - last_s, pause_s));
+        is_new = alarm_is_new(pause_s, previous_s, repeated_s);
+    }
+    if (awaits_third_sample(series) && (is_new || pause_s < previous_s / 3)) {
+        make_last_sample_alarm(set, series);
+    }
+    if (pause_s > ALARM_REPEAT_S || previous_s > ALARM_REPEAT_S) {
         rule_state_touch(&set->state, series);
     }
+    series->is_superseded = is_new && series->phase == RULE_FIRING;
+    series->alarm_pause_s = (uint32_t)rule_min(pause_s, UINT32_MAX);
 }
 
 static void note_variation(struct rule_set *set, struct rule_series *series,
@@ -285,6 +283,12 @@ void rule_evaluate_until(struct rule_set *set, struct rule_series *series,
         move_gate(set, series, until_ms, void_ms);
     }
     complete_duration(set, series, until_ms);
+    /* A sampled value would have returned, even after one lost sample. */
+    if (awaits_third_sample(series) &&
+        until_ms - rule_max(series->last_ms, set->state.listening_s * 1000) >
+            series->alarm_pause_s * INT64_C(2500)) {
+        make_last_sample_alarm(set, series);
+    }
 }
 
 void rule_evaluate_step(struct rule_set *set, struct rule_series *series,
@@ -307,7 +311,9 @@ void rule_evaluate_step(struct rule_set *set, struct rule_series *series,
     if (!sample->meets_limit && (is_known || sample->meets_clear)) {
         complete_duration(set, series, until_ms);
     }
-    note_pause(set, series, step_ms / 1000);
+    if (sample->meets_limit) {
+        note_pause(set, series, step_ms / 1000);
+    }
     if (row->time_ms != until_ms) {
         series->since_ms +=
             series->phase == RULE_PENDING ? row->time_ms - until_ms : 0;
@@ -324,8 +330,7 @@ void rule_evaluate_sample(struct rule_set *set, struct rule_series *series,
     }
     note_variation(set, series, sample);
     if (series->is_superseded) {
-        set->on_phase(set, series, RULE_OK);
-        series->is_superseded = false;
+        end_alarm(set, series);
     }
     if (!rule_sample_meets(series, sample)) {
         if (series->phase != RULE_OK) {
