@@ -267,6 +267,24 @@ def a_step_of_the_clock_is_no_elapsed_time(site):
     site.expect(0, "gone is firing")
 
 
+def a_step_after_the_start_is_no_elapsed_time(site):
+    rules = ("gone: k:u no data for 40s", "high: k:u > 0 for 40s",
+             "dated: d:u no data for 40s", "never: n:u no data for 40s")
+    site.dilation = 1
+    site.begin(*rules)
+    site.write("k u=1")
+    site.send(0, "d u=1")
+    wait(site, 2)
+    site.stop()
+    site.begin(*rules, "new: m:u no data for 40s")
+    site.clock_us[1] += 86400 * 10**6
+    wait(site, 30, 2)
+    site.expect(0)
+    wait(site, 16, 2)
+    site.expect(0, *(f"{name} is firing"
+                     for name in ("gone", "high", "dated", "never", "new")))
+
+
 def a_step_to_the_time_of_a_sender_is_no_silence(site):
     site.dilation = 1
     site.begin("gone: k:u no data for 20s")
@@ -370,6 +388,7 @@ CASES = (
     a_new_rule_has_the_true_start_whatever_arrives_first,
     a_new_rule_misses_nothing_while_it_reads_the_store,
     a_step_of_the_clock_is_no_elapsed_time,
+    a_step_after_the_start_is_no_elapsed_time,
     a_step_to_the_time_of_a_sender_is_no_silence,
     each_alarm_is_a_new_alert,
     alarms_after_round_or_equal_pauses_notify,

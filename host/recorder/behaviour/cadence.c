@@ -29,6 +29,7 @@
 #define SCHEDULED_MIN_S (2 * HOUR_S) /* a shorter break may recur at any hour */
 #define BREAKS_PREFIX   "breaks\t"
 #define STEP_MIN_US     2000000 /* of the clock; a smaller one may be slewing */
+#define STEP_RATIO      110 /* of a certain step to the time that has passed */
 #define NUMBER_COUNT    7
 
 static inline int64_t later(int64_t a, int64_t b) {
@@ -264,22 +265,33 @@ void cadence_note_time(struct cadence *cadence, int64_t time_s, int64_t now_s) {
 
 /* ---- steps of the clock ------------------------------------------------- */
 
-int64_t clock_take_step_ms(int64_t *offset_us) {
-    const int64_t before_us = *offset_us;
+struct clock_step clock_take_step(struct clock_watch *watch) {
+    const struct clock_watch before = *watch;
+    int64_t step_us;
 
-    *offset_us = platform_real_time_us() - (int64_t)monotonic_us();
-    return before_us != 0 && *offset_us - before_us >= STEP_MIN_US
-               ? (*offset_us - before_us) / 1000 * wall_clock_speed()
-               : 0;
+    watch->checked_us = (int64_t)monotonic_us();
+    watch->offset_us = platform_real_time_us() - watch->checked_us;
+    step_us = watch->offset_us - before.offset_us;
+    if (before.offset_us == 0 || step_us < STEP_MIN_US) {
+        return (struct clock_step){0};
+    }
+    return (struct clock_step){step_us / 1000 * wall_clock_speed(),
+                               step_us / STEP_RATIO >=
+                                   watch->checked_us - before.checked_us};
+}
+
+bool clock_skip(int64_t *time_s, int64_t step_s, int64_t now_s) {
+    if (*time_s == 0 || *time_s + step_s > now_s + 1) {
+        return false;
+    }
+    *time_s = earlier_of(*time_s + step_s, now_s);
+    return true;
 }
 
 void cadence_skip(struct cadence *cadence, int64_t step_s, int64_t now_s) {
-    if (cadence->last_s != 0 && cadence->last_s + step_s <= now_s + 1) {
-        cadence->last_s = earlier_of(cadence->last_s + step_s, now_s);
-        if (cadence->newest_s != 0) {
-            cadence->oldest_s = earlier_of(cadence->oldest_s + step_s, now_s);
-            cadence->newest_s = earlier_of(cadence->newest_s + step_s, now_s);
-        }
+    if (clock_skip(&cadence->last_s, step_s, now_s) && cadence->newest_s != 0) {
+        cadence->oldest_s = earlier_of(cadence->oldest_s + step_s, now_s);
+        cadence->newest_s = earlier_of(cadence->newest_s + step_s, now_s);
     }
 }
 

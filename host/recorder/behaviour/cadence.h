@@ -87,11 +87,21 @@ void cadence_note_input(struct cadence *cadence, int64_t now_s);
 /* The timestamp of a row that arrived at `now_s`. */
 void cadence_note_time(struct cadence *cadence, int64_t time_s, int64_t now_s);
 
-/*
- * By how much the time of day has been set forward since the last call, or 0.
- * `offset_us` starts as 0, and keeps its distance from the monotonic clock.
- */
-int64_t clock_take_step_ms(int64_t *offset_us);
+/* Zeroed is a start. */
+struct clock_watch {
+    int64_t offset_us;  /* of the time of day from the monotonic clock */
+    int64_t checked_us; /* on the latter */
+};
+
+struct clock_step {
+    int64_t ms;      /* by which the time of day was set forward; or 0 */
+    bool is_certain; /* it is so large that no timestamps can overrule it */
+};
+
+/* The step since the last call. */
+struct clock_step clock_take_step(struct clock_watch *watch);
+/* Moves a time by such a step, unless it is 0 or would then lie ahead. */
+bool clock_skip(int64_t *time_s, int64_t step_s, int64_t now_s);
 /* Such a step, which has just led to `now_s`, is no pause of the sender. */
 void cadence_skip(struct cadence *cadence, int64_t step_s, int64_t now_s);
 

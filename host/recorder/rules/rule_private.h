@@ -66,6 +66,8 @@ bool rule_set_take_state(struct rule_set *set, const struct settings *settings,
 
 /* Adds the saved series of a state directory. Logs a failure. */
 void rule_set_read_state(struct rule_state *state, const char *path);
+/* Notes that the recorder did not listen from `saved_s` to that time. */
+void rule_state_note_downtime(struct rule_state *state, int64_t start_s);
 /* Takes over the settings that a reload can change. */
 void rule_set_configure(struct rule_set *set, const struct settings *settings);
 

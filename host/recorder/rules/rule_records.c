@@ -121,8 +121,9 @@ void rule_state_print(struct rule_state *state, struct rule_series *series,
             series->since_ms, series->last_ms, series->seen_s, series->owner,
             rule_value_text(&series->value, value)) != QRES_OK;
     PRINT_RECORD(state, "timing", NULL,
-                 (int)series->loss * 8 + series->has_unknowns * 4 +
-                     series->follows_unknowns * 2 + series->is_placeholder,
+                 series->is_undated * 32 + (int)series->loss * 8 +
+                     series->has_unknowns * 4 + series->follows_unknowns * 2 +
+                     series->is_placeholder,
                  series->delays_s[0], series->delays_s[1], series->pause_s,
                  series->newest_ms - series->last_ms, series->unknown_s,
                  series->lost_s, series->retained_hash, series->dropouts);
@@ -207,10 +208,11 @@ static void parse_timing(struct record *record) {
     struct rule_series *series = record->series;
     const int64_t *numbers = record->numbers;
 
-    if (numbers[0] / 8 > LOSS_REPORTED || numbers[5] > ALERT_TIME_MAX_S) {
+    if (numbers[0] % 32 / 8 > LOSS_REPORTED || numbers[5] > ALERT_TIME_MAX_S) {
         return;
     }
-    series->loss = (enum rule_loss)(numbers[0] / 8);
+    series->is_undated = (numbers[0] & 32) != 0;
+    series->loss = (enum rule_loss)(numbers[0] % 32 / 8);
     series->has_unknowns = (numbers[0] & 4) != 0;
     series->follows_unknowns = (numbers[0] & 2) != 0;
     series->is_placeholder = (numbers[0] & 1) != 0;

@@ -192,31 +192,48 @@ static void shift_series(struct rule_series *series, int64_t step_ms) {
     }
 }
 
+/* A board without a battery learns by such a step how long it was off. */
+static void shift_start(struct rule_set *set, int64_t step_s, int64_t now_s) {
+    (void)clock_skip(&set->start_s, step_s, now_s);
+    (void)clock_skip(&set->ready_s, step_s, now_s);
+    for (size_t i = 0; i < set->rules.count; i++) {
+        (void)clock_skip(&set->rules.items[i].added_s, step_s, now_s);
+    }
+    set->state.saved_s = now_s - step_s;
+    rule_state_note_downtime(&set->state, now_s);
+    rule_state_note_running(&set->state);
+}
+
 /* A step back needs no correction, because the next sample shows it. */
 void rule_clock_check(struct rule_set *set, int64_t now_s) {
-    const int64_t step_ms = clock_take_step_ms(&set->clock_offset_us);
+    const struct clock_step step = clock_take_step(&set->clock);
+    const int64_t step_s = step.ms / 1000;
 
     set->clock_s = now_s;
-    for (size_t i = 0; step_ms != 0 && i < set->state.series.count; i++) {
+    if (step.is_certain) {
+        shift_start(set, step_s, now_s);
+    }
+    for (size_t i = 0; step_s != 0 && i < set->state.series.count; i++) {
         struct rule_series *series = &set->state.series.items[i];
         const int64_t lead_s = series->last_ms / 1000 - series->seen_s;
+        const bool is_undated =
+            series->is_placeholder ? step.is_certain : series->is_undated;
         /* The sender's clock was right all along. */
         const bool was_right = !series->is_restored && lead_s > CLOCK_SLACK_S &&
-                               llabs(lead_s - step_ms / 1000) <= BURST_PAUSE_S;
+                               llabs(lead_s - step_s) <= BURST_PAUSE_S;
 
-        if (series->is_undated) {
-            shift_series(series, step_ms);
-        }
-        if (series->is_undated || was_right) {
-            series->seen_s += step_ms / 1000;
+        /* A time from before the start can be right, and then stays. */
+        if (series->rule != NULL && (is_undated || was_right) &&
+            clock_skip(&series->seen_s, step_s, now_s)) {
+            shift_series(series, is_undated ? step.ms : 0);
             rule_state_touch(&set->state, series);
         }
         for (size_t k = 0;
              series->gate != NULL && k < series->gate->waiting.count; k++) {
             struct rule_row *row = &series->gate->waiting.items[k].row;
 
-            row->time_ms += row->has_own_time ? 0 : step_ms;
-            row->now_s += row->has_own_time ? 0 : step_ms / 1000;
+            row->time_ms += row->has_own_time ? 0 : step.ms;
+            row->now_s += row->has_own_time ? 0 : step_s;
         }
     }
 }

@@ -208,7 +208,7 @@ void rule_set_adopt_series(struct rule_set *set) {
 }
 
 /* What remains of the wait after the previous downtime carries over. */
-static void note_downtime(struct rule_state *state, int64_t start_s) {
+void rule_state_note_downtime(struct rule_state *state, int64_t start_s) {
     int64_t downtime_s = llabs(start_s - state->saved_s);
 
     if (downtime_s >= DOWNTIME_MIN_S) {
@@ -230,7 +230,7 @@ static void restore_state(struct rule_set *set, const char *path) {
     rule_upgrade_events(set->hook, &text);
     qres_buffer_free(&text);
     rule_set_read_state(&set->state, path);
-    note_downtime(&set->state, set->start_s);
+    rule_state_note_downtime(&set->state, set->start_s);
     (void)rule_edit_pass_on(set, set->rules.items, set->rules.count, NULL);
     for (size_t i = 0; i < set->state.series.count; i++) {
         if (set->state.series.items[i].node != 0) {
@@ -289,6 +289,7 @@ bool rule_set_take_state(struct rule_set *set, const struct settings *settings,
     set->late_after_s = settings_late_after_s(settings);
     set->sync_s = (int64_t)settings_sync_ms(settings) / 1000;
     set->start_s = set->ready_s = wall_clock_s();
+    (void)clock_take_step(&set->clock);
     set->directory = state;
     set->on_sample = rule_batch_put;
     set->on_phase = rule_series_set_phase;

@@ -295,12 +295,12 @@ struct rule_set {
                       const struct rule_sample *sample);
     void (*on_phase)(struct rule_set *set, struct rule_series *series,
                      enum rule_phase phase);
-    int64_t clock_s;         /* when the clock was last checked for a step */
-    int64_t clock_offset_us; /* from the monotonic clock; 0: not known */
-    struct child *scan;      /* or NULL */
-    struct child *review;    /* of late rows; or NULL */
-    int64_t sync_s;          /* for which a row can wait to be stored */
-    uint64_t onset_count;    /* of undated rows that began to meet a limit */
+    int64_t clock_s; /* when the clock was last checked for a step */
+    struct clock_watch clock;
+    struct child *scan;   /* or NULL */
+    struct child *review; /* of late rows; or NULL */
+    int64_t sync_s;       /* for which a row can wait to be stored */
+    uint64_t onset_count; /* of undated rows that began to meet a limit */
     ARRAY(struct rule) rules;
     struct time_zone *zone; /* of schedules; NULL without any */
     struct rule_state state;

@@ -19,8 +19,7 @@
 #define REPORTERS_PER_S 2000 /* a large site is checked less often */
 #define PAUSE_MIN_S     1800
 #define HUB_QUIET_S     7200
-#define STEP_RATIO      110 /* of a certain step to the time that has passed */
-#define OTHERS_MIN      2   /* devices that stop with another suggest a hub */
+#define OTHERS_MIN      2 /* devices that stop with another suggest a hub */
 #define OTHERS_NAMED    3
 #define NAME_MAX_SIZE   48
 
@@ -568,19 +567,13 @@ static void note_site_input(struct outage_watch *watch, int64_t input_s,
     }
 }
 
-static void skip_time(int64_t *time_s, int64_t step_s, int64_t now_s) {
-    if (*time_s != 0 && *time_s + step_s <= now_s + 1) {
-        *time_s = rule_min(*time_s + step_s, now_s);
-    }
-}
-
 static void skip_stream(struct stream *stream, int64_t step_s, int64_t now_s) {
     struct device_silence *silence = &stream->monitor.silence;
 
     behaviour_table_interrupt(silence->behaviours, "");
     cadence_skip(&stream->cadence, step_s, now_s);
     cadence_skip(&silence->all, step_s, now_s);
-    skip_time(&silence->start_s, step_s, now_s);
+    (void)clock_skip(&silence->start_s, step_s, now_s);
     stream->grace_end_s += stream->cadence.is_restored ? step_s : 0;
     for (size_t i = 0; i < silence->entries.count; i++) {
         cadence_skip(&silence->entries.items[i].cadence, step_s, now_s);
@@ -590,26 +583,23 @@ static void skip_stream(struct stream *stream, int64_t step_s, int64_t now_s) {
 /* Timestamps can show that time has passed, so they overrule a small step. */
 void outage_watch_check_clock(struct outage_watch *watch,
                               struct source_set *set) {
-    const int64_t step_s = clock_take_step_ms(&watch->clock_offset_us) / 1000;
+    const struct clock_step step = clock_take_step(&watch->clock);
+    const int64_t step_s = step.ms / 1000;
     const int64_t now_s = wall_clock_s();
-    const uint64_t passed_ms =
-        (monotonic_ms() - watch->ticked_ms) * wall_clock_speed();
     struct availability *all =
         set->config.hook != NULL ? set->config.hook->entities : NULL;
 
-    watch->ticked_ms = monotonic_ms();
     for (size_t i = 0; step_s != 0 && i < set->count; i++) {
         struct stream *stream = &set->sources[i].stream;
 
-        if (stream->monitor.silence.is_undated ||
-            (uint64_t)step_s * 1000 / STEP_RATIO >= passed_ms) {
+        if (stream->monitor.silence.is_undated || step.is_certain) {
             skip_stream(stream, step_s, now_s);
         }
     }
     for (size_t i = 0; step_s != 0 && all != NULL && i < all->entities.count;
          i++) {
-        skip_time(&all->entities.items[i].since_s, step_s, now_s);
-        skip_time(&all->entities.items[i].failed_s, step_s, now_s);
+        (void)clock_skip(&all->entities.items[i].since_s, step_s, now_s);
+        (void)clock_skip(&all->entities.items[i].failed_s, step_s, now_s);
     }
 }
 

@@ -25,8 +25,7 @@ struct outage_watch {
     struct outage pause;   /* the last long one of all streams */
     struct outage restart; /* from the last arrival of the earlier run */
     int64_t change_s;      /* the last arrival in a mixed stream */
-    int64_t clock_offset_us;
-    uint64_t ticked_ms; /* monotonic */
+    struct clock_watch clock;
     int64_t checked_s;
     int64_t rules_s;       /* the last check of the rules that it has seen */
     int64_t reviewed_s;    /* the withheld incidents */
