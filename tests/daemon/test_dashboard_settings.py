@@ -255,6 +255,33 @@ def damage_is_reported_and_never_overwritten(site):
     assert problems(site) == []
 
 
+def damage_ends_no_alert_of_a_saved_rule(site):
+    hook, path = Web(), site.state / "dashboard/settings"
+    config = site.folder / "empty.ini"
+    config.touch()
+    options = *hook.options, "--config", config
+    site.start(*options)
+    save(site, "warm", "m:v > 5")
+    site.wait(4, 1)
+    intact = path.read_bytes()
+    path.write_bytes(b"")
+    site.reload()
+    site.write("m v=9")
+    site.wait(3, 1)
+    assert hook.kinds() == ["unprotected", "firing"], hook.accepted
+    site.stop()
+    site.start(*options)
+    site.wait(3, 1)
+    assert hook.kinds() == ["unprotected", "firing"] and path.read_bytes() == b""
+    path.write_bytes(intact)
+    site.reload()
+    site.write("m v=9")
+    site.wait(4, 1)
+    site.write("m v=1")
+    site.wait(3, 1)
+    assert hook.kinds()[2:] == ["protected", "recovered"], hook.accepted
+
+
 def the_preview_counts_what_the_recorder_fires(site):
     rules = {"plain": "m:v > 6", "long": "m:v > 4 for 12m clear 3",
              "hours": "m:v > 5 for 7m during 13:00-16:02",
@@ -308,6 +335,7 @@ CASES = [
     the_configuration_wins_and_the_owner_is_told,
     changes_require_the_full_token,
     damage_is_reported_and_never_overwritten,
+    damage_ends_no_alert_of_a_saved_rule,
     the_preview_counts_what_the_recorder_fires,
     the_preview_reads_thirty_days_of_a_table,
 ]

@@ -174,14 +174,19 @@ static bool must_run_rules(const struct dashboard_settings *dashboard) {
              feeds_listed_rules(dashboard)));
 }
 
+/* If the file cannot be read, what was read earlier stays in effect. */
 static void load_dashboard_file(struct dashboard_settings *dashboard) {
+    struct dashboard_file file = {0};
     size_t count;
 
-    dashboard_file_free(&dashboard->file);
     dashboard->fault = (struct fault){0};
-    if (dashboard_file_read(&dashboard->file, dashboard->state,
-                            &dashboard->fault) != QRES_OK) {
-        dashboard_file_free(&dashboard->file);
+    dashboard->rules->lacks_rules =
+        dashboard_file_read(&file, dashboard->state, &dashboard->fault) !=
+        QRES_OK;
+    dashboard_file_free(dashboard->rules->lacks_rules ? &file
+                                                      : &dashboard->file);
+    if (!dashboard->rules->lacks_rules) {
+        dashboard->file = file;
     }
     dashboard->runs_rules = must_run_rules(dashboard);
     count = dashboard->file.counts[DASHBOARD_RULE];
@@ -217,9 +222,12 @@ void dashboard_settings_report(struct dashboard_settings *dashboard) {
         return;
     }
     if (dashboard->fault.result != QRES_OK) {
-        unprotected_raise(dashboard->hook, CAUSE,
-                          "The dashboard's rules are not running", "%s",
-                          dashboard->fault.reason);
+        unprotected_raise(
+            dashboard->hook, CAUSE,
+            file->counts[DASHBOARD_RULE] != 0
+                ? "The dashboard's rules will not run after a restart"
+                : "The dashboard's rules are not running",
+            "%s", dashboard->fault.reason);
         return;
     }
     for (size_t i = 0; dashboard->runs_rules && i < file->records.count; i++) {
@@ -271,6 +279,7 @@ int dashboard_settings_change(struct dashboard_settings *dashboard,
     }
     former = dashboard->file;
     dashboard->file = changed;
+    dashboard->rules->lacks_rules = false;
     /* A replaced file may have other rules, even if only a name has changed. */
     dashboard->runs_rules =
         (dashboard->runs_rules || is_rule) &&

@@ -170,13 +170,18 @@ static void move_rules(struct rule_set *set, const struct rule_change *change) {
 /* A recorder without rules has neither the state nor its lock. */
 static bool resume_set(struct rule_set *set, const struct settings *settings,
                        struct hook *hook) {
+    const bool lacked_rules = set->lacks_rules;
+    bool is_taken;
+
     rule_state_free(&set->state);
-    if (!rule_set_take_state(set, settings, hook)) {
-        return false;
+    set->lacks_rules = true; /* until the change has added them */
+    is_taken = rule_set_take_state(set, settings, hook);
+    set->lacks_rules = lacked_rules;
+    if (is_taken) {
+        set->ready_s = 0; /* no input has been waiting for a start */
+        rule_set_start(set, &(struct string_array){0});
     }
-    set->ready_s = 0; /* no input has been waiting for a start */
-    rule_set_start(set, &(struct string_array){0});
-    return true;
+    return is_taken;
 }
 
 static void apply_rule_change(struct rule_set *set,

@@ -99,7 +99,8 @@ void rule_set_drop(struct rule_set *set, const char *stream,
 
 static bool has_other_owner(const struct rule_set *set,
                             const struct rule_series *series) {
-    return !settings_is_same_recorder(series->owner, set->owner) &&
+    return (set->lacks_rules ||
+            !settings_is_same_recorder(series->owner, set->owner)) &&
            wall_clock_s() - series->seen_s <= ALERT_EXPIRY_S;
 }
 

@@ -325,6 +325,8 @@ struct rule_set {
 
     uv_check_t check;
     bool is_started;
+    bool
+        lacks_rules; /* some are unknown, so their series are kept as foreign */
     bool has_input_ended;
     char loss_targets[512]; /* of the latest report of lost readings */
     struct hook_quota loss_quota;
