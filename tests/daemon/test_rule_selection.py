@@ -299,6 +299,25 @@ def a_selector_is_refused_as_a_value(site):
         save(site, f"r{number}", f"valve:position = {value}")
 
 
+def another_field_is_refused_as_a_value(site):
+    hook = Web()
+    restart(site, ["early: k:temp != setpoint", "typo: k:temp != warm"], *hook.options)
+    site.write('k temp=20,setpoint=20,mode="heat",heat=1')
+    site.wait(30)
+    (post,) = (each for each in hook.accepted if each["kind"] == "unprotected")
+    assert post["series"] == "rule:early:value" and "continuous query" in post["text"]
+    for test in "!= setpoint", "= setpoint", "> setpoint", "> 1 and k:temp != setpoint":
+        response = ask(site, "rules", name="x", expression=f"k:temp {test}")
+        assert response.status == 400 and "continuous query" in response.text, test
+    site.wait(70 * MINUTE, 10 * MINUTE)
+    assert "compares with another type" in site.log and "cannot fire" not in site.log
+    save(site, "quoted", 'k:temp != "setpoint"')
+    save(site, "state", "k:mode = heat")
+    site.stop()
+    done = try_start(site, "--stdin", "k", "--rule", "x: k:temp != setpoint for 1m")
+    assert done.returncode == 2 and "continuous query" in done.stderr, done.stderr
+
+
 def a_selector_that_has_run_as_a_value_is_reported(site):
     hook = Web()
     # Quotes are not part of the saved fingerprint.
@@ -408,6 +427,7 @@ CASES = [
     a_second_condition_pairs_within_its_database,
     a_rule_can_select_exactly_one_device,
     a_selector_is_refused_as_a_value,
+    another_field_is_refused_as_a_value,
     a_selector_that_has_run_as_a_value_is_reported,
     a_rule_that_has_run_without_a_series_is_not_new,
     an_entity_id_of_several_domains_is_refused,

@@ -143,13 +143,16 @@ static const char *parse_comparison(struct rule_setting *rule,
     }
     if (!rule->comparison->is_for_states && !value_is_number(&rule->limit)) {
         return "expected a number such as -15.5, without a unit; compare "
-               "states with = or !=";
+               "states with = or !=, and two fields with a continuous query";
     }
     if (rule->limit.type == SERIES_BOOLEAN) {
         rule->limit.type = SERIES_INTEGER;
     } else if (rule->limit.type == SERIES_NULL) {
         rule->limit = value_of_text(qres_cell_of(rule->limit_text));
     }
+    rule->is_limit_word =
+        rule->limit.type == SERIES_STRING &&
+        strncmp(typed, rule->limit_text, strlen(rule->limit_text)) == 0;
     return rule->limit_text[0] == '\0' ? "expected a value such as true or open"
                                        : NULL;
 }

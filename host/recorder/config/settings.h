@@ -314,6 +314,7 @@ struct rule_setting {
     bool is_no_data; /* it has a duration, but no limit */
     const struct rule_operator *comparison;
     const char *limit_text;
+    bool is_limit_word;     /* that is text without quotes or escapes */
     bool is_limit_selector; /* that is not quoted, and looks like a selector */
     struct series_value limit; /* a number or a string */
     struct series_value clear; /* replaces the limit while it fires */

@@ -186,7 +186,7 @@ static void send_daily_message(struct recorder *recorder) {
     for (size_t i = 0; i < total; i++) {
         if (rule_explain(&rules->rules.items[i], text) != NULL) {
             rule_count--;
-            name_problem(&problems, "cannot fire",
+            name_problem(&problems, rule_word_failure(&rules->rules.items[i]),
                          rules->rules.items[i].setting->name);
         }
     }

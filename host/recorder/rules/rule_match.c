@@ -145,9 +145,8 @@ const char *rule_explain(const struct rule *rule, char out[HOOK_TEXT_SIZE]) {
 
 /* ---- streams ------------------------------------------------------------ */
 
-/* The pattern for the fields; "" for any row; NULL for another stream. */
-static const char *find_field(const struct rule_setting *setting,
-                              const char *state, const char *stream) {
+const char *rule_find_field(const struct rule_setting *setting,
+                            const char *state, const char *stream) {
     const char *field;
 
     if (setting->is_no_data &&
@@ -160,9 +159,9 @@ static const char *find_field(const struct rule_setting *setting,
 
 bool rule_setting_names_stream(const struct rule_setting *setting,
                                const char *state, const char *stream) {
-    return find_field(setting, state, stream) != NULL ||
+    return rule_find_field(setting, state, stream) != NULL ||
            (setting->second != NULL &&
-            find_field(setting->second, state, stream) != NULL);
+            rule_find_field(setting->second, state, stream) != NULL);
 }
 
 bool rule_names_stream(const struct rule_set *set, const struct rule *rule,
@@ -173,7 +172,8 @@ bool rule_names_stream(const struct rule_set *set, const struct rule *rule,
 bool rule_selects_subject(const struct rule_set *set,
                           const struct rule_setting *setting,
                           struct rule_subject subject) {
-    const char *field = find_field(setting, set->directory, subject.stream);
+    const char *field =
+        rule_find_field(setting, set->directory, subject.stream);
     const struct qres_cell key = rule_series_tags(subject);
     const struct qres_cell name = {
         (const uint8_t *)subject.series,
@@ -215,7 +215,8 @@ static uint32_t bind_stream(struct rule_set *set, const char *stream) {
     for (struct rule *rule = rule_set_next(set, NULL); rule != NULL;
          rule = rule_set_next(set, rule)) {
         const char *target = rule->setting->selector.target;
-        const char *field = find_field(rule->setting, set->directory, stream);
+        const char *field =
+            rule_find_field(rule->setting, set->directory, stream);
         const struct qres_cell typed = {(const uint8_t *)target,
                                         strcspn(target, ":.")};
 
@@ -633,7 +634,7 @@ static void check_unbound(struct rule_set *set, const struct rule_row *row,
     for (struct rule *rule = rule_set_next(set, NULL); rule != NULL;
          rule = rule_set_next(set, rule)) {
         const char *field =
-            find_field(rule->setting, set->directory, row->stream);
+            rule_find_field(rule->setting, set->directory, row->stream);
 
         if (field != NULL) {
             struct rule_binding binding = {rule, qres_cell_of(field),

@@ -120,6 +120,9 @@ struct kept_sample {
 /* Finds or adds a series of the rule. NULL without memory. */
 struct rule_series *rule_claim_series(struct rule_set *set, struct rule *rule,
                                       const char *stream, const char *label);
+/* The pattern for the fields; "" for any row; NULL for another stream. */
+const char *rule_find_field(const struct rule_setting *setting,
+                            const char *state, const char *stream);
 /* Matches the known streams again, after the rules have changed. */
 void rule_bind_streams(struct rule_set *set);
 /* Of the rule with that fingerprint; or NULL. */

@@ -260,8 +260,11 @@ struct rule {
     bool is_scanned;     /* its stored values have been read */
     bool is_new;         /* it was added in this run, and awaits that */
     bool has_unit_alert; /* which explains why it may lack series */
-    char domains[2][32]; /* that share its one `entity_id`; or empty */
-    int64_t added_s;     /* if that was after the start; or 0 */
+    bool
+        names_field; /* its word is a field beside the numbers that it checks */
+    uint8_t search_count; /* of stored rows, for that field */
+    char domains[2][32];  /* that share its one `entity_id`; or empty */
+    int64_t added_s;      /* if that was after the start; or 0 */
     struct rule_spares spares;
     struct rule_misfit *misfit; /* or NULL */
     int64_t sound_s;            /* in the run, when it last had no problem */
@@ -449,12 +452,14 @@ struct rule_window rule_find_window(const struct rule_set *set,
 
 #define RULES_LOCKED_CAUSE "rule:*"
 
+/* For a rule with a problem: "cannot fire", unless `!=` has fired anyway. */
+const char *rule_word_failure(const struct rule *rule);
 /* Why the rule may not check what is meant, and the remedy: `out`, or NULL. */
 const char *rule_find_warning(const struct rule *rule,
                               char out[HOOK_TEXT_SIZE]);
 /*
  * Why a new rule is refused, and the remedy: `out`, or NULL. It reads stored
- * rows if the rule has an `entity_id` without a domain.
+ * rows if the rule has an `entity_id` without a domain, or a word as its value.
  */
 const char *rule_find_refusal(const struct rule_setting *setting,
                               const char *state, char out[HOOK_TEXT_SIZE]);

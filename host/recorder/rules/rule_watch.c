@@ -22,6 +22,7 @@
 #define MISFIT_GONE_S    (INT64_C(7) * 86400)
 #define QUOTATION_SIZE   140
 #define VETTED_ROW_COUNT 20000 /* of each stream, while the recorder waits */
+#define SEARCH_MAX       3 /* the first may precede the storing of the rows */
 #define TITLE_SIZE       160
 
 /* The first series of a rule whose values have the wrong type. */
@@ -130,12 +131,18 @@ void rule_watch_raise(struct hook *hook, const struct rule *rule,
         quote_rule(rule, quotation), words, problem);
 }
 
+const char *rule_word_failure(const struct rule *rule) {
+    return rule->match == MATCH_FIELD && rule->counts[RULE_FIRING] != 0
+               ? "compares with another type"
+               : "cannot fire";
+}
+
 static void raise_problem(struct hook *hook, const struct rule *rule,
                           const char *cause, bool is_partial,
                           const char *problem) {
-    rule_watch_raise(hook, rule, cause,
-                     is_partial ? "misses some series" : "cannot fire",
-                     problem);
+    rule_watch_raise(
+        hook, rule, cause,
+        is_partial ? "misses some series" : rule_word_failure(rule), problem);
 }
 
 void rule_watch_end(struct hook *hook, const char *cause, const char *words,
@@ -270,24 +277,24 @@ static void survey_domains(struct rule_set *set) {
     }
 }
 
-/* The condition whose value has the form of a selector; or NULL. */
-static const struct rule_setting *
-find_comparison(const struct rule_setting *setting) {
-    while (setting != NULL && !setting->is_limit_selector) {
-        setting = setting->second;
+/* The condition whose value is meant as a series; or NULL. */
+static const struct rule *find_comparison(const struct rule *rule) {
+    while (rule != NULL && !rule->setting->is_limit_selector &&
+           !rule->names_field) {
+        rule = rule->second;
     }
-    return setting;
+    return rule;
 }
 
 const char *rule_find_warning(const struct rule *rule,
                               char out[HOOK_TEXT_SIZE]) {
-    const struct rule_setting *comparison = find_comparison(rule->setting);
+    const struct rule *comparison = find_comparison(rule);
 
     if (comparison != NULL) {
         (void)snprintf(
             out, HOOK_TEXT_SIZE,
             "its value %.60s counts as text, because " RULE_SELECTOR_REMEDY,
-            comparison->limit_text);
+            comparison->setting->limit_text);
         return out;
     }
     if (rule->domains[1][0] == '\0') {
@@ -306,73 +313,73 @@ const char *rule_find_warning(const struct rule *rule,
     return out;
 }
 
-static void review_domains(struct rule_set *set, const struct rule *rule) {
-    const char *cause = STATE_PATH(PREFIX "%s:domains", rule->setting->name);
-    char text[HOOK_TEXT_SIZE];
-
-    if (rule_find_warning(rule, text) != NULL) {
-        rule_watch_raise(set->hook, rule, cause, "matches several domains",
-                         text);
-    } else {
-        rule_watch_end(set->hook, cause, "no longer matches several domains",
-                       "");
-    }
-}
-
 /* ---- new rules ---------------------------------------------------------- */
 
-struct domain_search {
+struct stored_search {
     struct rule *rule;
-    const char *field; /* a pattern; NULL: any */
+    struct rule trial; /* notes how much of the rule the rows match */
+    const char *field; /* a pattern; empty: any */
+    bool has_number;   /* where the rule has a word */
+    bool has_word;     /* as the name of a field */
 };
 
-static void note_stored_domain(void *context, const struct series_row *row,
-                               bool is_table) {
-    const struct domain_search *search = context;
+static bool names_one_entity(const struct rule_setting *setting) {
+    const char *tag = find_narrow_tag(setting);
 
-    if (is_table ||
-        !series_selector_has_device(&search->rule->setting->selector, row->key,
-                                    qres_cell_of(""))) {
-        return;
-    }
+    return tag != NULL && strcmp(tag, "entity_id") == 0;
+}
+
+static void note_stored_row(void *context, const struct series_row *row,
+                            bool is_table) {
+    struct stored_search *search = context;
+    const struct rule_setting *setting = search->rule->setting;
+    const bool is_selected = series_selector_has_device(
+        &setting->selector, row->key, qres_cell_of(""));
+
     for (size_t i = 0; i < row->field_count; i++) {
-        if (search->field == NULL ||
-            name_pattern_matches(search->field, row->fields[i].name)) {
+        const struct series_field *field = &row->fields[i];
+        struct rule_sample sample = {.value = &field->value};
+
+        search->has_word |= setting->is_limit_word &&
+                            qres_cell_is(field->name, setting->limit_text);
+        if (!is_selected ||
+            (search->field[0] != '\0' &&
+             !name_pattern_matches(search->field, field->name))) {
+            continue;
+        }
+        search->has_number |= !rule_compare_sample(&search->trial, &sample);
+        if (!is_table && names_one_entity(setting)) {
             note_domain(search->rule, row->key);
         }
     }
 }
 
-static bool names_one_entity(const struct rule_setting *setting) {
-    const char *tag = setting != NULL ? find_narrow_tag(setting) : NULL;
-
-    return tag != NULL && strcmp(tag, "entity_id") == 0;
-}
-
-static void read_stored_domains(struct rule *rule, const char *state) {
-    const struct series_selector *selector = &rule->setting->selector;
-    struct domain_search search = {.rule = rule};
+/* Sets `domains` and `names_field`, if the condition can have them. */
+static void search_stored_rows(struct rule *rule, const char *state) {
+    const struct rule_setting *setting = rule->setting;
+    struct stored_search search = {rule, .trial = {.setting = setting}};
     struct recent_rows request = {.state = state,
                                   .end_s = wall_clock_s() + CADENCE_AHEAD_S,
                                   .row_count = VETTED_ROW_COUNT,
                                   .table_row_count = 1,
                                   .has_fields = true,
-                                  .put = note_stored_domain,
+                                  .put = note_stored_row,
                                   .context = &search};
     struct dir_list streams;
 
     (void)archive_list_streams(&streams, state);
-    while (rule->domains[1][0] == '\0' &&
+    while (((names_one_entity(setting) && rule->domains[1][0] == '\0') ||
+            (setting->is_limit_word && search.trial.match != MATCH_VALUE)) &&
            (request.stream = dir_list_next(&streams)) != NULL) {
         if (stream_name_is_stored(request.stream) &&
-            ((search.field = series_selector_field(selector, state,
-                                                   request.stream)) != NULL ||
-             (rule->setting->is_no_data &&
-              series_selector_is_stream(selector, state, request.stream)))) {
+            (search.field = rule_find_field(setting, state, request.stream)) !=
+                NULL) {
             recent_rows_visit(&request);
         }
     }
     dir_list_close(&streams);
+    rule->names_field = search.has_word && search.has_number &&
+                        search.trial.match != MATCH_VALUE;
 }
 
 const char *rule_find_refusal(const struct rule_setting *setting,
@@ -380,13 +387,19 @@ const char *rule_find_refusal(const struct rule_setting *setting,
     struct rule rule = {.setting = setting};
     struct rule second = {.setting = setting->second, .first = &rule};
 
-    rule.second = &second;
+    rule.second = setting->second != NULL ? &second : NULL;
     for (struct rule *each = &rule; each != NULL; each = each->second) {
-        if (names_one_entity(each->setting)) {
-            read_stored_domains(each, state);
-        }
+        search_stored_rows(each, state);
     }
     return rule_find_warning(&rule, out);
+}
+
+static bool can_be_refused(const struct rule_setting *setting) {
+    while (setting != NULL && !setting->is_limit_word &&
+           !setting->is_limit_selector && !names_one_entity(setting)) {
+        setting = setting->second;
+    }
+    return setting != NULL;
 }
 
 struct quotation_search {
@@ -429,8 +442,7 @@ bool rule_watch_vet(const struct settings *settings, const char *state,
 
     for (const struct rule_setting *rule = settings->rules;
          rule != NULL && refusal == NULL; rule = rule->next) {
-        if (find_comparison(rule) == NULL && !names_one_entity(rule) &&
-            !names_one_entity(rule->second)) {
+        if (!can_be_refused(rule)) {
             continue;
         }
         if (saved.series.count == 0) {
@@ -550,26 +562,46 @@ static void review_rule(struct rule_set *set, struct rule *rule,
     }
 }
 
+/* A rule that began without stored rows learns here what its word is. */
+static void review_word(const struct rule_set *set, struct rule *rule) {
+    for (; rule != NULL; rule = rule->second) {
+        if (rule->setting->is_limit_word && rule->match == MATCH_FIELD &&
+            !rule->names_field && rule->search_count < SEARCH_MAX) {
+            rule->search_count++;
+            search_stored_rows(rule, set->directory);
+        }
+    }
+}
+
 void rule_watch_review(struct rule_set *set, int64_t run_s) {
     set->reviewed_s = run_s;
     survey_domains(set);
     for (size_t i = 0; set->scan == NULL && i < set->rules.count; i++) {
         struct rule *rule = &set->rules.items[i];
+        const char *name = rule->setting->name;
+        const char *cause = STATE_PATH(PREFIX "%s:domains", name);
+        char text[HOOK_TEXT_SIZE];
+        const char *warning;
 
-        if (find_comparison(rule->setting) != NULL) {
-            char text[HOOK_TEXT_SIZE];
-
+        review_word(set, rule);
+        warning = rule_find_warning(rule, text);
+        if (find_comparison(rule) != NULL) {
             rule_watch_raise(set->hook, rule,
-                             STATE_PATH(PREFIX "%s:value", rule->setting->name),
-                             "compares with text",
-                             rule_find_warning(rule, text));
+                             STATE_PATH(PREFIX "%s:value", name),
+                             "compares with text", warning);
             continue;
         }
         if (rule->has_unit_alert) {
             rule_units_review(set, rule);
         }
         review_rule(set, rule, run_s);
-        review_domains(set, rule);
+        if (warning != NULL) {
+            rule_watch_raise(set->hook, rule, cause, "matches several domains",
+                             warning);
+        } else {
+            rule_watch_end(set->hook, cause,
+                           "no longer matches several domains", "");
+        }
         if (rule->misfit != NULL) {
             review_misfit(set, rule, run_s);
         }
