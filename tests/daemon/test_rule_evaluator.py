@@ -187,6 +187,43 @@ def check_delivery(site, deliver, crashes, seed):
     assert len(events) > len(trials)
 
 
+def overlap(a, b):
+    return a[0] < b[1] and b[0] < a[1]
+
+
+def check_corrections(site, seed):
+    """Late rows add each excursion that was missed, and change no reported one."""
+    print(f"# seed {seed}")
+    chance = random.Random(seed)
+    trials = [Trial(f"r{number}", chance) for number in range(12)]
+    rows = [row for trial in trials for row in trial.rows()]
+    late = [row for row in between(rows, 1, LAST - 1) if chance.random() < 0.5]
+    site.clock_us[0] -= 3600 * 10**6
+    site.begin(*(f"{trial.name}: {trial.expression}" for trial in trials),
+               options=QUIET)
+    deliver_live(site, sorted(set(rows) - set(late)), chance)
+    wait(site, 120, 15)
+    reported = [describe(list_alerts(site, each.name), "worst_value") for each in trials]
+    site.send(LAST + 3, *chance.sample(late, len(late)))
+    wait(site, 720, 15)
+    events = (site.folder / "events").read_text().splitlines()
+    added_count = changed_count = 0
+    for trial, before in zip(trials, reported):
+        true = trial.excursions()
+        missed = [each for each in true if not any(overlap(each, x) for x in before)]
+        found = describe(list_alerts(site, trial.name), "worst_value")
+        context = seed, trial.name, trial.expression, true, before, found
+        assert preview(site, trial.expression)["fired"] == len(true), context
+        # Only a much worse value changes a reported alert.
+        assert [x[:2] for x in found] == sorted(x[:2] for x in before + missed), context
+        assert set(missed) <= set(found), context
+        sent = list_firings(line for line in events if f"rule {trial.name} " in line)
+        assert sent == [stamp(NOON + 60 * each[0]) for each in found], (context, sent)
+        added_count += len(missed)
+        changed_count += len(set(before) - set(true))
+    assert added_count > 0 and changed_count > 0
+
+
 def list_trials():
     first, last = map(int, os.environ.get("QRES_SEEDS", "1-1").split("-"))
     for seed in range(first, last + 1):
@@ -195,6 +232,7 @@ def list_trials():
                 yield (f"{deliver.__name__}{'_with_crashes' * crashes}_{seed}",
                        partial(check_delivery, deliver=deliver, crashes=crashes,
                                seed=seed))
+        yield f"deliver_half_late_{seed}", partial(check_corrections, seed=seed)
 
 
 # ---- stored rows ------------------------------------------------------------
