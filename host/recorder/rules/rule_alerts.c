@@ -449,51 +449,40 @@ static void note_end(struct rule_set *set, struct rule_series *series) {
     }
 }
 
-/* Its number in `entity_ids`; NAME_NONE without one, or without memory. */
-static uint32_t claim_entity(struct rule_state *state,
-                             const struct rule_series *series) {
+/* Empty if the series has no such tag. */
+static struct qres_cell find_entity_id(const struct rule_state *state,
+                                       const struct rule_series *series) {
     const char *id =
         strstr(rule_state_subject(state, series).series, "entity_id=");
 
-    if (id == NULL ||
-        ARRAY_PAD(&state->entities, (size_t)state->entity_ids.count + 1) !=
-            QRES_OK) {
-        return NAME_NONE;
-    }
-    return name_table_add(
-        &state->entity_ids,
-        (struct qres_cell){(const uint8_t *)id, strcspn(id, ",}")});
-}
-
-/* The number + 1 of the last series with the same `entity_id`; or 0. */
-static uint32_t find_last_of_entity(struct rule_state *state,
-                                    const struct rule_series *series) {
-    uint32_t entity = claim_entity(state, series);
-
-    while (entity != NAME_NONE && state->entity_count < state->series.count) {
-        struct rule_series *each = &state->series.items[state->entity_count++];
-        uint32_t own = claim_entity(state, each);
-
-        if (own != NAME_NONE) {
-            each->next_entity = state->entities.items[own];
-            state->entities.items[own] = (uint32_t)state->entity_count;
-        }
-    }
-    return entity != NAME_NONE ? state->entities.items[entity] : 0;
+    return (struct qres_cell){(const uint8_t *)id,
+                              id != NULL ? strcspn(id, ",}") : 0};
 }
 
 /* Whether its rule has the same alert by the entity's other route. */
 static bool has_twin_alert(struct rule_set *set,
                            const struct rule_series *series) {
     const struct hook *hook = set->hook;
+    struct rule_state *state = &set->state;
     const struct alert_key key = rule_series_key(set, series);
-    const struct rule_series *other;
+    const struct qres_cell id = find_entity_id(state, series);
+    struct item_list twins;
 
-    for (uint32_t next = hook->entities != NULL
-                             ? find_last_of_entity(&set->state, series)
-                             : 0;
-         next != 0; next = other->next_entity) {
-        other = &set->state.series.items[next - 1];
+    if (hook->entities == NULL || id.size == 0) {
+        return false;
+    }
+    for (; state->entity_count < state->series.count; state->entity_count++) {
+        const struct qres_cell own =
+            find_entity_id(state, &state->series.items[state->entity_count]);
+
+        if (own.size != 0) {
+            item_index_add(&state->entities, own, state->entity_count);
+        }
+    }
+    twins = item_index_find(&state->entities, id);
+    for (uint32_t number; item_index_next(&state->entities, &twins, &number);) {
+        const struct rule_series *other = &state->series.items[number];
+
         /* One that has missed a recovery must not hide the next alert. */
         if (other->rule == series->rule &&
             (other->phase == RULE_FIRING

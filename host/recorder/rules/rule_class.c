@@ -230,7 +230,7 @@ void rule_class_learn(struct rule_set *set, struct display_names *names,
 static bool has_lost_class(const struct rule_set *set,
                            const struct rule_series *series) {
     const struct rule_subject subject = rule_state_subject(&set->state, series);
-    const struct qres_cell key = rule_series_tags(subject);
+    const struct qres_cell key = device_key_of_label(subject.series);
     const struct qres_cell device_class =
         display_names_class(set->names, subject.stream, key);
 

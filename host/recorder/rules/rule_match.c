@@ -174,7 +174,7 @@ bool rule_selects_subject(const struct rule_set *set,
                           struct rule_subject subject) {
     const char *field =
         rule_find_field(setting, set->directory, subject.stream);
-    const struct qres_cell key = rule_series_tags(subject);
+    const struct qres_cell key = device_key_of_label(subject.series);
     const struct qres_cell name = {
         (const uint8_t *)subject.series,
         (size_t)(incident_find_device(subject.series) - subject.series)};

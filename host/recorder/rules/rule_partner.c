@@ -20,16 +20,6 @@
 
 /* ---- tags --------------------------------------------------------------- */
 
-static struct qres_cell find_tags(const struct rule_set *set,
-                                  const struct rule_series *series) {
-    const char *device =
-        incident_find_device(rule_state_subject(&set->state, series).series);
-    size_t size = strlen(device);
-
-    return size != 0 ? (struct qres_cell){(const uint8_t *)device + 1, size - 2}
-                     : qres_cell_of("");
-}
-
 static bool is_fixed(const struct series_selector *selector,
                      struct qres_cell name) {
     for (size_t i = 0; i < selector->tag_count; i++) {
@@ -67,44 +57,25 @@ static unsigned score_tags(const struct series_selector *selector,
 
 /* ---- the index of tags -------------------------------------------------- */
 
-/* The list for the name, with `has_value` also for the value; or NULL. */
-static struct tag_list *find_list(struct tag_index *index,
-                                  const struct series_tag *tag, bool has_value,
-                                  bool must_add) {
-    const uint32_t hashes[] = {
-        qres_crc32c(0, tag->name.text, tag->name.size),
-        qres_crc32c(0, tag->value.text, tag->value.size)};
-    const struct qres_cell key = {(const uint8_t *)hashes,
-                                  has_value ? sizeof hashes : sizeof *hashes};
-    uint32_t number = name_table_find(&index->hashes, key);
-
-    if (number == NAME_NONE && must_add &&
-        ARRAY_PAD(&index->lists, (size_t)index->hashes.count + 1) == QRES_OK) {
-        number = name_table_add(&index->hashes, key);
-    }
-    return number != NAME_NONE ? &index->lists.items[number] : NULL;
+/* The key of the tag's name, with `has_value` also of its value. */
+static struct qres_cell hash_tag(const struct series_tag *tag, bool has_value,
+                                 uint64_t *hash) {
+    *hash =
+        (uint64_t)qres_crc32c(0, tag->name.text, tag->name.size) << 32 |
+        (has_value ? qres_crc32c(0, tag->value.text, tag->value.size) | 1 : 0);
+    return (struct qres_cell){(const uint8_t *)hash, sizeof *hash};
 }
 
-/* For the newest second series. A name counts only if its value is listed. */
+/* For the newest second series. */
 static void index_tags(struct rule *rule, struct qres_cell tags) {
-    struct tag_index *index = &rule->tags;
+    const size_t position = rule->seconds.count - 1;
     struct series_key_reader reader;
     struct series_tag tag;
+    uint64_t hash;
 
     for (reader.rest = tags; series_key_next(&reader, &tag);) {
-        struct tag_list *list = find_list(index, &tag, true, true);
-
-        if (list == NULL || ARRAY_RESERVE(&index->links, 1) != QRES_OK) {
-            continue;
-        }
-        index->links.items[index->links.count++] =
-            (struct tag_link){(uint32_t)rule->seconds.count - 1, list->newest};
-        list->newest = (uint32_t)index->links.count;
-        list->count++;
-        list = find_list(index, &tag, false, true);
-        if (list != NULL) {
-            list->count++;
-        }
+        item_index_add(&rule->tags, hash_tag(&tag, true, &hash), position);
+        item_index_add(&rule->tags, hash_tag(&tag, false, &hash), position);
     }
 }
 
@@ -113,26 +84,25 @@ static void index_tags(struct rule *rule, struct qres_cell tags) {
  * `shortest` to the fewest that remain, and returns whether any tag is shared.
  */
 static bool find_candidates(struct rule *rule, struct qres_cell own,
-                            struct tag_list *shortest) {
+                            struct item_list *shortest) {
     struct series_key_reader reader;
     struct series_tag tag;
     bool is_shared = false;
 
     for (reader.rest = own; series_key_next(&reader, &tag);) {
-        const struct tag_list *list =
-            find_list(&rule->tags, &tag, false, false);
+        uint64_t hash;
+        const uint32_t count =
+            item_index_find(&rule->tags, hash_tag(&tag, false, &hash)).count;
+        const struct item_list list =
+            item_index_find(&rule->tags, hash_tag(&tag, true, &hash));
 
-        if (list == NULL ||
+        if (count == 0 ||
             is_fixed(&rule->setting->second->selector, tag.name)) {
             continue;
         }
         is_shared = true;
-        if (list->count != rule->seconds.count) {
-            continue;
-        }
-        list = find_list(&rule->tags, &tag, true, false);
-        if (list == NULL || list->count < shortest->count) {
-            *shortest = list != NULL ? *list : (struct tag_list){0};
+        if (count == rule->seconds.count && list.count < shortest->count) {
+            *shortest = list;
         }
     }
     return is_shared;
@@ -140,9 +110,7 @@ static bool find_candidates(struct rule *rule, struct qres_cell own,
 
 void rule_partner_forget(struct rule *rule) {
     ARRAY_FREE(&rule->seconds);
-    name_table_free(&rule->tags.hashes);
-    ARRAY_FREE(&rule->tags.lists);
-    ARRAY_FREE(&rule->tags.links);
+    item_index_free(&rule->tags);
 }
 
 /* ---- pairing ------------------------------------------------------------ */
@@ -185,8 +153,8 @@ static void compare_second(struct rule_set *set, struct rule_series *series,
                            size_t position) {
     const uint32_t number = series->rule->seconds.items[position];
     const struct rule_series *second = &set->state.series.items[number];
-    const struct qres_cell own = find_tags(set, series);
-    const struct qres_cell tags = find_tags(set, second);
+    const struct qres_cell own = rule_series_tags(set, series);
+    const struct qres_cell tags = rule_series_tags(set, second);
     const enum rule_kinship kinship = relate_series(set, series, second);
     struct rule_gate *gate = series->gate;
     unsigned score =
@@ -209,18 +177,16 @@ static void compare_second(struct rule_set *set, struct rule_series *series,
 
 static void compare_seconds(struct rule_set *set, struct rule_series *series) {
     struct rule *rule = series->rule;
-    const struct tag_link *links = rule->tags.links.items;
     const struct rule_gate *gate = series->gate;
-    struct tag_list list = {.count = UINT32_MAX};
+    struct item_list list = {.count = UINT32_MAX};
     /* Without a shared tag, only its stream can set a second series apart. */
     bool can_differ =
-        find_candidates(rule, find_tags(set, series), &list) ||
+        find_candidates(rule, rule_series_tags(set, series), &list) ||
         strchr(rule->setting->second->selector.target, PATTERN_ANY) != NULL;
 
-    for (uint32_t link = list.newest;
-         link != 0 && links[link - 1].position >= gate->examined;
-         link = links[link - 1].previous) {
-        compare_second(set, series, links[link - 1].position);
+    for (uint32_t i;
+         item_index_next(&rule->tags, &list, &i) && i >= gate->examined;) {
+        compare_second(set, series, i);
     }
     for (size_t i = gate->examined;
          list.count == UINT32_MAX && i < rule->seconds.count &&
@@ -246,9 +212,9 @@ static void pair_series(struct rule_set *set, struct rule_series *series) {
         const struct rule_series *best =
             &set->state.series.items[gate->best - 1];
 
-        best->gate->is_owned |=
-            score_tags(&rule->setting->second->selector, find_tags(set, series),
-                       find_tags(set, best)) > 1;
+        best->gate->is_owned |= score_tags(&rule->setting->second->selector,
+                                           rule_series_tags(set, series),
+                                           rule_series_tags(set, best)) > 1;
     }
 }
 
@@ -276,7 +242,8 @@ static void list_new_series(struct rule_set *set) {
         gate->is_tied = gate->is_owned = false;
         if (rule->first != NULL &&
             ARRAY_PUSH(&rule->first->seconds, (uint32_t)i) == QRES_OK) {
-            index_tags(rule->first, find_tags(set, &state->series.items[i]));
+            index_tags(rule->first,
+                       rule_series_tags(set, &state->series.items[i]));
         }
     }
     state->paired_count = state->series.count;

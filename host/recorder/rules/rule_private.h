@@ -17,11 +17,9 @@
 
 /* ==== Rule state (rule_state.c) =========================================== */
 
-/* The key in the label of a series; empty if it has none. */
-static inline struct qres_cell rule_series_tags(struct rule_subject subject) {
-    const char *device = incident_find_device(subject.series);
-
-    return qres_cell_trim(qres_cell_of(device), "{", "}");
+static inline struct qres_cell
+rule_series_tags(const struct rule_set *set, const struct rule_series *series) {
+    return device_key_of_label(rule_state_subject(&set->state, series).series);
 }
 
 /* Adds a zeroed series if it is new. NULL without memory. */

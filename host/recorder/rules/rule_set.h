@@ -35,6 +35,45 @@ static inline int64_t rule_max(int64_t a, int64_t b) {
     return a > b ? a : b;
 }
 
+/* The tags in the label of a series, without braces; empty if it has none. */
+static inline struct qres_cell device_key_of_label(const char *label) {
+    const struct qres_cell device = qres_cell_of(incident_find_device(label));
+
+    return device.size != 0
+               ? (struct qres_cell){device.text + 1, device.size - 2}
+               : device;
+}
+
+/* ==== Indexes (rule_state.c) ============================================== */
+
+/* The items with one key. */
+struct item_list {
+    uint32_t count;
+    uint32_t newest; /* the number + 1 of its last link; or 0 */
+};
+
+struct item_link {
+    uint32_t item;
+    uint32_t previous; /* as `newest` */
+};
+
+/* Lists numbered items by keys, the newest first. Zeroed is empty. */
+struct item_index {
+    struct name_table keys;
+    ARRAY(struct item_list) lists; /* numbered likewise */
+    ARRAY(struct item_link) links;
+};
+
+/* Without memory, the item is not listed. */
+void item_index_add(struct item_index *index, struct qres_cell key,
+                    size_t item);
+struct item_list item_index_find(const struct item_index *index,
+                                 struct qres_cell key);
+/* Takes the first item off a list that has been found. False if it is empty. */
+bool item_index_next(const struct item_index *index, struct item_list *list,
+                     uint32_t *item);
+void item_index_free(struct item_index *index);
+
 /* ==== Rule state (rule_state.c) =========================================== */
 
 /*
@@ -126,7 +165,6 @@ struct rule_series {
     uint32_t unset_clock;   /* its number in the set + 1; or 0 */
     uint32_t burst_s;       /* the length of the last burst so far */
     uint32_t alarm_pause_s; /* before the last sample, unless `has_varied` */
-    uint32_t next_entity;   /* in `entities`: an earlier number + 1; or 0 */
     uint32_t pause_s;       /* before the last burst of rows */
     uint32_t
         delays_s[2];   /* of the first row of that burst, and the one before */
@@ -163,8 +201,7 @@ struct rule_state {
     struct u32_array changed;
     struct kept_samples batch;    /* of the present read */
     struct kept_samples deferred; /* until the stored values are known */
-    struct name_table entity_ids;
-    struct u32_array entities;  /* likewise: the last series' number + 1 */
+    struct item_index entities;   /* the series by their `entity_id` */
     size_t entity_count;        /* of series that have been examined for that */
     struct qres_buffer records; /* to append */
     uint64_t size;              /* of the file */
@@ -228,23 +265,6 @@ struct rule_spares {
     int64_t denied_s; /* or 0 */
 };
 
-/* The second series with one tag name, or with one name and value. */
-struct tag_list {
-    uint32_t count;
-    uint32_t newest; /* for a value: the number + 1 of its last link */
-};
-
-struct tag_link {
-    uint32_t position; /* among the second series */
-    uint32_t previous; /* as `newest`; 0 ends the list */
-};
-
-struct tag_index {
-    struct name_table hashes;
-    ARRAY(struct tag_list) lists; /* numbered likewise */
-    ARRAY(struct tag_link) links;
-};
-
 struct rule {
     const struct rule_setting *setting;
     uint64_t node; /* for its new series; it outlasts a rename */
@@ -273,7 +293,7 @@ struct rule {
     struct rule *second; /* hidden; it has the series of the second condition */
     struct rule *first;  /* of such a hidden rule; or NULL */
     struct u32_array seconds; /* the numbers of those series */
-    struct tag_index tags;    /* of those series */
+    struct item_index tags;   /* of those series */
     char *unpaired;           /* why a series lacks a partner; or NULL */
 };
 

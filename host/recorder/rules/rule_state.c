@@ -17,6 +17,48 @@
 #define COMPACTION_SIZE    262144
 #define REMOVED_RECORD_MAX 16 /* each costs a reader one pass over all series */
 
+/* ---- indexes ------------------------------------------------------------ */
+
+void item_index_add(struct item_index *index, struct qres_cell key,
+                    size_t item) {
+    const uint32_t number = name_table_add(&index->keys, key);
+
+    if (number != NAME_NONE &&
+        ARRAY_PAD(&index->lists, index->keys.count) == QRES_OK &&
+        ARRAY_RESERVE(&index->links, 1) == QRES_OK) {
+        struct item_list *list = &index->lists.items[number];
+
+        index->links.items[index->links.count++] =
+            (struct item_link){(uint32_t)item, list->newest};
+        *list =
+            (struct item_list){list->count + 1, (uint32_t)index->links.count};
+    }
+}
+
+struct item_list item_index_find(const struct item_index *index,
+                                 struct qres_cell key) {
+    const uint32_t number = name_table_find(&index->keys, key);
+
+    return number < index->lists.count ? index->lists.items[number]
+                                       : (struct item_list){0};
+}
+
+bool item_index_next(const struct item_index *index, struct item_list *list,
+                     uint32_t *item) {
+    if (list->newest == 0) {
+        return false;
+    }
+    *item = index->links.items[list->newest - 1].item;
+    list->newest = index->links.items[list->newest - 1].previous;
+    return true;
+}
+
+void item_index_free(struct item_index *index) {
+    name_table_free(&index->keys);
+    ARRAY_FREE(&index->lists);
+    ARRAY_FREE(&index->links);
+}
+
 /* ---- series ------------------------------------------------------------- */
 
 static struct qres_cell pack_subject(const struct rule_subject *subject,
@@ -94,16 +136,10 @@ static void renumber_samples(const struct rule_state *state,
     }
 }
 
-static void forget_entities(struct rule_state *state) {
-    name_table_free(&state->entity_ids);
-    ARRAY_FREE(&state->entities);
-    state->entity_count = 0;
-}
-
 void rule_state_remove(struct rule_state *state, const uint64_t *removed) {
     struct name_table kept = {0};
 
-    state->changed.count = state->paired_count = 0;
+    state->changed.count = state->paired_count = state->entity_count = 0;
     for (uint32_t i = 0; i < state->series.count; i++) {
         struct rule_series *series = &state->series.items[i];
         const bool was_changed = series->is_changed;
@@ -126,7 +162,7 @@ void rule_state_remove(struct rule_state *state, const uint64_t *removed) {
     }
     renumber_samples(state, &kept, &state->batch);
     renumber_samples(state, &kept, &state->deferred);
-    forget_entities(state);
+    item_index_free(&state->entities);
     name_table_free(&state->subjects);
     state->subjects = kept;
     state->series.count = kept.count;
@@ -234,7 +270,7 @@ void rule_state_free(struct rule_state *state) {
     ARRAY_FREE(&state->changed);
     ARRAY_FREE(&state->batch);
     ARRAY_FREE(&state->deferred);
-    forget_entities(state);
+    item_index_free(&state->entities);
     qres_buffer_free(&state->records);
     *state = (struct rule_state){0};
 }

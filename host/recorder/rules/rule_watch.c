@@ -271,8 +271,7 @@ static void survey_domains(struct rule_set *set) {
 
         if (rule != NULL && rule->domains[1][0] == '\0' &&
             find_narrow_tag(rule->setting) != NULL) {
-            note_domain(rule, rule_series_tags(
-                                  rule_state_subject(&set->state, series)));
+            note_domain(rule, rule_series_tags(set, series));
         }
     }
 }

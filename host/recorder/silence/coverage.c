@@ -58,10 +58,8 @@ static bool is_acknowledged(const struct silence_pass *pass,
 static void add_report(struct silence_pass *pass,
                        const struct rule_lack *lack) {
     const struct entity_status entity = hook_find_entity(pass->hook, lack->key);
-    const struct device_identity device =
-        device_identify(lack->key.stream, lack->key.series);
     struct sent_report report = {
-        *lack,
+        *lack, device_identify(lack->key.stream, lack->key.series),
         rule_max(lack->since_s, lack->seen_s) +
             rule_max(lack->gap_s, TOGETHER_S),
         notify_route_audience(
@@ -79,7 +77,8 @@ static void add_report(struct silence_pass *pass,
     }
     report.targets |= LISTENERS;
     if (ARRAY_PUSH(&pass->reports, report) == QRES_OK) {
-        device_index_add(&pass->reported, &device, pass->reports.count - 1);
+        device_index_add(&pass->reported, &report.device,
+                         pass->reports.count - 1);
     }
 }
 
@@ -110,6 +109,7 @@ static unsigned find_told(struct silence_pass *pass, struct alert_key key,
             const struct sent_report *report = &pass->reports.items[at.item];
 
             if (seen_s <= report->until_s &&
+                device_is_same(&report->device, &devices[i]) &&
                 (i == 0 || report->lack.key.series[0] == '\0')) {
                 targets |= report->targets;
             }
@@ -311,5 +311,5 @@ void coverage_route_incidents(struct silence_pass *pass) {
 
 void coverage_free(struct silence_pass *pass) {
     ARRAY_FREE(&pass->reports);
-    device_index_free(&pass->reported);
+    item_index_free(&pass->reported);
 }

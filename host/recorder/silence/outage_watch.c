@@ -47,7 +47,7 @@ struct outage_check {
     struct reporter_list list;
     ARRAY(struct reporter *) stopped; /* silent, due or well on the way */
     ARRAY(struct outage_leader) leaders;
-    struct device_index senders; /* of `silent`, numbered as in `list` */
+    struct item_index senders; /* of `silent`, numbered as in `list` */
 };
 
 /* Distinct physical devices that stopped together with a reporter. */
@@ -539,7 +539,7 @@ static void check_outages(struct silence_pass *pass) {
     ARRAY_FREE(&check.list.all);
     ARRAY_FREE(&check.stopped);
     ARRAY_FREE(&check.leaders);
-    device_index_free(&check.senders);
+    item_index_free(&check.senders);
 }
 
 void outage_watch_restore(struct outage_watch *watch, int64_t input_s,

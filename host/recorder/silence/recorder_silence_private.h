@@ -50,39 +50,26 @@ struct alert_key reporter_key(const struct reporter *reporter);
 bool reporter_is_resting(const struct reporter_list *list,
                          const struct reporter *reporter);
 
-/* Finds the numbered items of one physical device. Zeroed is empty. */
-struct device_index {
-    struct name_table hashes;
-    struct u32_array heads; /* numbered like the hashes: a link plus 1 */
-    ARRAY(struct device_link {
-        struct device_identity identity;
-        uint32_t item;
-        uint32_t next; /* plus 1; or 0 */
-    })
-    links;
-};
-
 /* Zeroed, it precedes the first item. */
 struct device_cursor {
     unsigned hash_count;
-    uint32_t next;
+    struct item_list list;
     uint32_t item;
 };
 
-/* Without memory, the item is not found. */
-void device_index_add(struct device_index *index,
+void device_index_add(struct item_index *index,
                       const struct device_identity *identity, size_t item);
-/* Moves to the next item of that device. An item can come several times. */
-bool device_index_next(const struct device_index *index,
+/* Moves to the next item that may be of that device. One can come repeatedly. */
+bool device_index_next(const struct item_index *index,
                        const struct device_identity *identity,
                        struct device_cursor *cursor);
-void device_index_free(struct device_index *index);
 
 /* ==== Coverage (coverage.c) =============================================== */
 
 /* A rule's message about a device, and the set of targets that were sent it. */
 struct sent_report {
     struct rule_lack lack;
+    struct device_identity device;
     int64_t until_s; /* it covers the device if that stopped by this time */
     unsigned targets;
 };
@@ -95,7 +82,7 @@ struct silence_pass {
     int64_t now_s;
     bool has_reports; /* the next two are filled when they are first needed */
     ARRAY(struct sent_report) reports;
-    struct device_index reported;
+    struct item_index reported;
 };
 
 /* Reports the rules that have lost their readings. */

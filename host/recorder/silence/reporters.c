@@ -20,56 +20,31 @@ struct host_list {
 
 /* ---- identities --------------------------------------------------------- */
 
-void device_index_add(struct device_index *index,
+void device_index_add(struct item_index *index,
                       const struct device_identity *identity, size_t item) {
     const uint32_t hashes[] = {identity->tags, identity->host, identity->stem};
 
     for (size_t i = 0; i < 3; i++) {
-        const struct qres_cell name = {(const uint8_t *)&hashes[i], 4};
-        uint32_t number =
-            hashes[i] != 0 ? name_table_add(&index->hashes, name) : NAME_NONE;
-
-        if (number != NAME_NONE &&
-            ARRAY_PAD(&index->heads, index->hashes.count) == QRES_OK &&
-            ARRAY_RESERVE(&index->links, 1) == QRES_OK) {
-            index->links.items[index->links.count++] = (struct device_link){
-                *identity, (uint32_t)item, index->heads.items[number]};
-            index->heads.items[number] = (uint32_t)index->links.count;
+        if (hashes[i] != 0) {
+            item_index_add(index,
+                           (struct qres_cell){(const uint8_t *)&hashes[i], 4},
+                           item);
         }
     }
 }
 
-bool device_index_next(const struct device_index *index,
+bool device_index_next(const struct item_index *index,
                        const struct device_identity *identity,
                        struct device_cursor *cursor) {
     const uint32_t hashes[] = {identity->tags, identity->host, identity->stem};
 
-    while (cursor->next != 0 || cursor->hash_count < 3) {
-        if (cursor->next != 0) {
-            const struct device_link *link =
-                &index->links.items[cursor->next - 1];
+    while (cursor->list.newest == 0 && cursor->hash_count < 3) {
+        const uint32_t *hash = &hashes[cursor->hash_count++];
 
-            cursor->next = link->next;
-            cursor->item = link->item;
-            if (device_is_same(&link->identity, identity)) {
-                return true;
-            }
-        } else {
-            const struct qres_cell name = {
-                (const uint8_t *)&hashes[cursor->hash_count++], 4};
-            uint32_t number = name_table_find(&index->hashes, name);
-
-            cursor->next =
-                number < index->heads.count ? index->heads.items[number] : 0;
-        }
+        cursor->list = item_index_find(
+            index, (struct qres_cell){(const uint8_t *)hash, 4});
     }
-    return false;
-}
-
-void device_index_free(struct device_index *index) {
-    name_table_free(&index->hashes);
-    ARRAY_FREE(&index->heads);
-    ARRAY_FREE(&index->links);
+    return item_index_next(index, &cursor->list, &cursor->item);
 }
 
 /* Telegraf and Prometheus add other tags to each measurement of a host. */
