@@ -21,6 +21,9 @@
 #define UPLOAD_MAX_S       86400
 #define UPLOAD_GROWTH      4 /* bounds what one outage can teach */
 
+#define OTHER_REMARK "; other checks of this device have none either"
+#define MORE_REMARK  "; more devices may be affected"
+
 #define RULE_PRIORITY_USUAL 4 /* of a start, in ntfy */
 
 static bool is_omitted(const struct rule_series *series) {
@@ -530,26 +533,35 @@ bool rule_readings_admit(struct rule_set *set, const struct rule_lack *lack,
 }
 
 void rule_readings_raise(struct rule_set *set, struct rule_lack *lack,
-                         unsigned withheld, const char *remark) {
+                         unsigned withheld, bool is_last) {
     struct rule_series *series = find_lacking(set, lack);
-    const uint64_t id = alert_key_id(&lack->key);
+    const struct device_identity own = identify(set, series);
+    const char *remark = "";
 
-    /* The rules of a series share one such alert, and the last one ends it. */
     for (size_t i = 0; i < set->state.series.count; i++) {
         struct rule_series *other = &set->state.series.items[i];
+        struct device_identity device;
+        struct alert_key key;
 
-        if (other->loss == LOSS_REPORTED && other->rule != NULL) {
-            const struct alert_key key = rule_readings_key(set, other);
-
-            if (alert_key_id(&key) == id) {
-                other->loss = LOSS_UNREPORTED;
-                rule_state_touch(&set->state, other);
-            }
+        if (other == series || other->rule == NULL ||
+            other->loss == LOSS_NONE) {
+            continue;
+        }
+        device = identify(set, other);
+        key = rule_readings_key(set, other);
+        if (!lack->is_unavailable && device_is_same(&own, &device)) {
+            remark = OTHER_REMARK;
+        }
+        /* The rules of a series share one such alert, and the last ends it. */
+        if (other->loss == LOSS_REPORTED &&
+            alert_key_id(&key) == alert_key_id(&lack->key)) {
+            other->loss = LOSS_UNREPORTED;
+            rule_state_touch(&set->state, other);
         }
     }
     series->loss = LOSS_REPORTED;
     series->lost_s = lack->sent_s = wall_clock_s();
     rule_state_touch(&set->state, series);
     rule_readings_list(set, series);
-    rule_readings_notify(set, series, withheld, remark);
+    rule_readings_notify(set, series, withheld, is_last ? MORE_REMARK : remark);
 }

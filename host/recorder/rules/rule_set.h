@@ -546,8 +546,8 @@ void rule_readings_defer(struct rule_set *set, const struct rule_lack *lack,
 /* Whether to report it now, which counts towards the limit of events. */
 bool rule_readings_admit(struct rule_set *set, const struct rule_lack *lack,
                          int64_t now_s);
-/* Raises its alert, and sends `missing` with the remark appended. */
+/* Raises its alert, and sends `missing`, which may be the last of an outage. */
 void rule_readings_raise(struct rule_set *set, struct rule_lack *lack,
-                         unsigned withheld, const char *remark);
+                         unsigned withheld, bool is_last);
 
 #endif

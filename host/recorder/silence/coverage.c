@@ -13,11 +13,9 @@
 #include "settings.h"
 
 /* The log and WebSocket clients, which no list of targets excludes. */
-#define LISTENERS    (1u << NOTIFY_TARGET_MAX)
-#define TOGETHER_S   900 /* between series of a device that stop together */
-#define REVIEW_S     60
-#define OTHER_REMARK "; other checks of this device have none either"
-#define MORE_REMARK  "; more devices may be affected"
+#define LISTENERS  (1u << NOTIFY_TARGET_MAX)
+#define TOGETHER_S 900 /* between series of a device that stop together */
+#define REVIEW_S   60
 
 /* ---- targets ------------------------------------------------------------ */
 
@@ -124,15 +122,14 @@ static unsigned find_told(struct silence_pass *pass, struct alert_key key,
 static bool shares_outage(const struct silence_pass *pass,
                           const struct rule_lack *lack,
                           const struct rule_lack *sent) {
-    const struct rule_lack *first = lack->since_s > sent->since_s ? sent : lack;
-
     if (sent->setting->is_no_data || lack->is_error_code ||
         lack->seen_s > sent->sent_s) {
         return false;
     }
     return (!lack->is_unavailable && pass->watch->row_s < sent->sent_s) ||
            (lack->setting == sent->setting &&
-            (llabs(lack->since_s - sent->since_s) <= first->gap_s ||
+            (stops_overlap(lack->since_s, lack->gap_s, sent->since_s,
+                           sent->gap_s) ||
              (lack->is_unavailable && sent->is_unavailable)));
 }
 
@@ -150,25 +147,6 @@ static void count_reports(const struct silence_pass *pass,
             told[0] |= report->targets;
         }
     }
-}
-
-static bool has_other_losses(struct silence_pass *pass,
-                             const struct rule_lack *lack) {
-    const struct device_identity own =
-        device_identify(lack->key.stream, lack->key.series);
-    struct rule_lack other = {0};
-
-    while (!lack->is_unavailable &&
-           rule_readings_next(pass->hook->rules, &other)) {
-        const struct device_identity device =
-            device_identify(other.key.stream, other.key.series);
-
-        if (other.next != lack->next && !other.setting->is_no_data &&
-            device_is_same(&own, &device)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* The third report of an outage says that there may be more, and is last. */
@@ -195,9 +173,7 @@ static void report_loss(struct silence_pass *pass, struct rule_lack *lack) {
         rule_readings_defer(pass->hook->rules, lack, pass->now_s);
     } else if (rule_readings_admit(pass->hook->rules, lack, pass->now_s)) {
         rule_readings_raise(pass->hook->rules, lack, told | cut_off,
-                            (wanted & in_outage[1]) != 0   ? MORE_REMARK
-                            : has_other_losses(pass, lack) ? OTHER_REMARK
-                                                           : "");
+                            (wanted & in_outage[1]) != 0);
         add_report(pass, lack);
     }
 }

@@ -70,9 +70,8 @@ static bool has_stopped(const struct reporter *reporter, int64_t now_s) {
 
 static bool stopped_together(const struct reporter *a,
                              const struct reporter *b) {
-    return a->seen_s <= b->seen_s + b->span_s &&
-           b->seen_s <= a->seen_s + a->span_s && a->kind == b->kind &&
-           a->kind < REPORTER_NO_SCHEMA;
+    return stops_overlap(a->seen_s, a->span_s, b->seen_s, b->span_s) &&
+           a->kind == b->kind && a->kind < REPORTER_NO_SCHEMA;
 }
 
 static bool is_reported(const struct reporter *reporter) {

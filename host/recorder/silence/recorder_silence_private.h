@@ -11,6 +11,12 @@
 #include "recorder_source.h"
 #include "rule_set.h"
 
+/* Each stopped within its span after its last row. Can they share a cause? */
+static inline bool stops_overlap(int64_t a_s, int64_t a_span_s, int64_t b_s,
+                                 int64_t b_span_s) {
+    return a_s <= b_s + b_span_s && b_s <= a_s + a_span_s;
+}
+
 /* ==== Reporters (reporters.c) ============================================= */
 
 /* Only reporters of one kind can have a common cause. */
