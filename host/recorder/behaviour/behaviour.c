@@ -30,14 +30,6 @@
 #define SPARSE_GAP_S   (18 * HOUR_S)    /* longer than a night */
 #define SAMPLING_MAX_S (HOUR_S * 9 / 8) /* of a value that is no new alarm */
 
-static inline int64_t longer_of(int64_t a, int64_t b) {
-    return a > b ? a : b;
-}
-
-static inline int64_t shorter_of(int64_t a, int64_t b) {
-    return a < b ? a : b;
-}
-
 static inline bool is_about(int64_t a_s, int64_t b_s) {
     return llabs(a_s - b_s) <= b_s / 8 + 1;
 }
@@ -141,7 +133,7 @@ static inline void note_step(struct series_habits *habits, uint32_t time_s,
         note_beat(habits, step_s, is_repeat);
     }
     recurrence_add(&habits->gaps, step_s, time_s);
-    habits->span_s += (uint32_t)shorter_of(step_s, DAY_S);
+    habits->span_s += (uint32_t)i64_min(step_s, DAY_S);
     habits->step_s = step_s;
     habits->seen_s = time_s;
     habits->repeats += is_repeat;
@@ -205,8 +197,7 @@ static void skip_outage(struct series_habits *habits, uint32_t time_s) {
     uint32_t step_s = time_s - habits->seen_s;
 
     if (habits->interval_s != 0 && step_s > habits->interval_s) {
-        habits->span_s +=
-            (uint32_t)shorter_of(step_s - habits->interval_s, DAY_S);
+        habits->span_s += (uint32_t)i64_min(step_s - habits->interval_s, DAY_S);
         habits->seen_s += step_s - habits->interval_s;
         habits->moved_s += step_s - habits->interval_s;
     }
@@ -315,7 +306,7 @@ static enum value_kind judge_kind(const struct series_habits *habits) {
 /* Jitter has a limit, while the times between changes have a long tail. */
 static bool has_timer(const struct series_habits *habits,
                       const struct behaviour *known) {
-    return known->gap_s <= shorter_of(3 * known->interval_s, BRISK_GAP_S) &&
+    return known->gap_s <= i64_min(3 * known->interval_s, BRISK_GAP_S) &&
            habits->steps >= 2 * STEP_COUNT_MIN;
 }
 
@@ -402,14 +393,13 @@ static int64_t judge_change_hold(const struct series_habits *habits,
         (known->can_idle && !(known->is_mature && gap_s <= BEHAVIOUR_BUSY_S))) {
         return 0;
     }
-    return longer_of(shorter_of(longer_of(generous_s, HOUR_S), SILENCE_DAY_S),
-                     is_counter ? gap_s * 3 / 2 : gap_s * 5 / 2);
+    return i64_max(i64_min(i64_max(generous_s, HOUR_S), SILENCE_DAY_S),
+                   is_counter ? gap_s * 3 / 2 : gap_s * 5 / 2);
 }
 
 /* How long it has reported, apart from its longest step. */
 static int64_t measure_busy_s(const struct series_habits *habits) {
-    return habits->span_s -
-           shorter_of(recurrence_longest_s(&habits->gaps), DAY_S);
+    return habits->span_s - i64_min(recurrence_longest_s(&habits->gaps), DAY_S);
 }
 
 /* Whether it keeps reporting, even if in bursts or with heavy losses. */
@@ -434,14 +424,14 @@ static bool never_pauses(const struct series_habits *habits,
 
 static int64_t judge_hold(const struct series_habits *habits,
                           const struct behaviour *known) {
-    int64_t brisk_s = longer_of(cadence_limit_s(known->gap_s), BRISK_HOLD_S);
+    int64_t brisk_s = i64_max(cadence_limit_s(known->gap_s), BRISK_HOLD_S);
     int64_t hold_s;
 
     if (known->is_paced) {
         return habits->steps < CADENCE_GAP_RANK
                    ? 0
-                   : longer_of(cadence_limit_s(known->interval_s),
-                               known->gap_s * 3 / 2);
+                   : i64_max(cadence_limit_s(known->interval_s),
+                             known->gap_s * 3 / 2);
     }
     /* An appliance counts, too, but only for the length of one run. */
     if (is_of_entity(habits) &&
@@ -451,7 +441,7 @@ static int64_t judge_hold(const struct series_habits *habits,
         return 0;
     }
     hold_s = known->has_heartbeat
-                 ? longer_of(cadence_limit_s(habits->beat_s), 2 * known->gap_s)
+                 ? i64_max(cadence_limit_s(habits->beat_s), 2 * known->gap_s)
                  : judge_change_hold(habits, known);
     return (hold_s == 0 || brisk_s < hold_s) && never_pauses(habits, known)
                ? brisk_s
@@ -467,8 +457,7 @@ struct behaviour habits_judge(const struct series_habits *habits,
         .is_exempt = overrides.is_exempt,
         .is_unfiltered = overrides.is_unfiltered,
         .interval_s = habits->interval_s,
-        .gap_s =
-            longer_of(recurrence_usual_s(&habits->gaps), habits->interval_s),
+        .gap_s = i64_max(recurrence_usual_s(&habits->gaps), habits->interval_s),
         .rest_s = recurrence_usual_s(&habits->rests),
         .seen_s = habits->seen_s};
 

@@ -32,34 +32,26 @@
 #define STEP_RATIO      110 /* of a certain step to the time that has passed */
 #define NUMBER_COUNT    7
 
-static inline int64_t later(int64_t a, int64_t b) {
-    return a > b ? a : b;
-}
-
-static inline int64_t earlier_of(int64_t a, int64_t b) {
-    return a < b ? a : b;
-}
-
 static inline uint32_t to_duration(int64_t seconds) {
-    return (uint32_t)earlier_of(seconds, DURATION_MAX_S);
+    return (uint32_t)i64_min(seconds, DURATION_MAX_S);
 }
 
 /* Slow senders are due before the hourly check, or at least within a day. */
 int64_t cadence_limit_s(int64_t interval_s) {
-    int64_t limit_s = earlier_of(SILENCE_FACTOR * interval_s, SLOW_LIMIT_S);
+    int64_t limit_s = i64_min(SILENCE_FACTOR * interval_s, SLOW_LIMIT_S);
 
     limit_s =
-        later(limit_s, earlier_of(SLOW_FACTOR * interval_s, SILENCE_DAY_S));
-    return later(limit_s, later(BREAK_FACTOR * interval_s, SILENCE_MIN_S));
+        i64_max(limit_s, i64_min(SLOW_FACTOR * interval_s, SILENCE_DAY_S));
+    return i64_max(limit_s, i64_max(BREAK_FACTOR * interval_s, SILENCE_MIN_S));
 }
 
 /* The usual gap; 0 if it is unknown. */
 static inline int64_t interval_of(const struct cadence *cadence) {
-    return later(cadence->interval_s, cadence->gaps_s[CADENCE_GAP_RANK - 1]);
+    return i64_max(cadence->interval_s, cadence->gaps_s[CADENCE_GAP_RANK - 1]);
 }
 
 static inline int64_t usual_of(const struct cadence *cadence) {
-    return later(cadence->pause_s, interval_of(cadence));
+    return i64_max(cadence->pause_s, interval_of(cadence));
 }
 
 /* ---- recurring durations ------------------------------------------------ */
@@ -77,18 +69,18 @@ void recurrence_rank(struct recurrence *recurrence, uint32_t length_s,
                                                is_next ? current_s[1] : 0}};
     }
     current_s[1] =
-        (uint32_t)later(current_s[1], earlier_of(current_s[0], length_s));
-    current_s[0] = (uint32_t)later(current_s[0], length_s);
+        (uint32_t)i64_max(current_s[1], i64_min(current_s[0], length_s));
+    current_s[0] = (uint32_t)i64_max(current_s[0], length_s);
 }
 
 int64_t recurrence_longest_s(const struct recurrence *recurrence) {
-    return later(recurrence->current_s[0], recurrence->previous_s[0]);
+    return i64_max(recurrence->current_s[0], recurrence->previous_s[0]);
 }
 
 int64_t recurrence_usual_s(const struct recurrence *recurrence) {
-    return later(
-        earlier_of(recurrence->current_s[0], recurrence->previous_s[0]),
-        later(recurrence->current_s[1], recurrence->previous_s[1]));
+    return i64_max(
+        i64_min(recurrence->current_s[0], recurrence->previous_s[0]),
+        i64_max(recurrence->current_s[1], recurrence->previous_s[1]));
 }
 
 /* ---- breaks ------------------------------------------------------------- */
@@ -119,9 +111,9 @@ static uint32_t add_break(struct cadence *cadence, int64_t from_s, int64_t to_s,
                           bool is_reported) {
     struct cadence_breaks *breaks = &cadence->breaks;
     uint32_t length_s = to_duration(llabs(to_s - from_s));
-    int64_t shorter_s = earlier_of(length_s, breaks->last_s);
+    int64_t shorter_s = i64_min(length_s, breaks->last_s);
     int64_t between_s = llabs(from_s - breaks->end_s);
-    int64_t start_s = earlier_of(from_s, to_s);
+    int64_t start_s = i64_min(from_s, to_s);
     uint32_t hours = 0;
 
     if (have_expired(breaks, to_s)) {
@@ -140,7 +132,7 @@ static uint32_t add_break(struct cadence *cadence, int64_t from_s, int64_t to_s,
     breaks->hours |= hours;
     breaks->last_s = length_s;
     breaks->end_s = (uint32_t)to_s;
-    return between_s <= earlier_of(shorter_s / 4, SILENCE_MIN_S)
+    return between_s <= i64_min(shorter_s / 4, SILENCE_MIN_S)
                ? (uint32_t)shorter_s
                : 0;
 }
@@ -159,7 +151,7 @@ static int64_t allow_break(const struct cadence_breaks *breaks,
     }
     return (breaks->weekdays & weekday_bit(start_s)) != 0
                ? usual_s * 5 / 4
-               : earlier_of(usual_s * 3 / 2, DAY_S);
+               : i64_min(usual_s * 3 / 2, DAY_S);
 }
 
 /* ---- learning ----------------------------------------------------------- */
@@ -174,7 +166,7 @@ static void add_pause(struct cadence *cadence, uint32_t pause_s,
     }
     if (pause_s >= cadence->pause_s ||
         now_s - cadence->pause_end_s >
-            later(PAUSE_MEMORY_S, cadence_limit_s(cadence->pause_s))) {
+            i64_max(PAUSE_MEMORY_S, cadence_limit_s(cadence->pause_s))) {
         cadence->pause_s = cadence->next_pause_s;
         cadence->next_pause_s = 0;
         cadence->pause_end_s = now_s;
@@ -284,14 +276,14 @@ bool clock_skip(int64_t *time_s, int64_t step_s, int64_t now_s) {
     if (*time_s == 0 || *time_s + step_s > now_s + 1) {
         return false;
     }
-    *time_s = earlier_of(*time_s + step_s, now_s);
+    *time_s = i64_min(*time_s + step_s, now_s);
     return true;
 }
 
 void cadence_skip(struct cadence *cadence, int64_t step_s, int64_t now_s) {
     if (clock_skip(&cadence->last_s, step_s, now_s) && cadence->newest_s != 0) {
-        cadence->oldest_s = earlier_of(cadence->oldest_s + step_s, now_s);
-        cadence->newest_s = earlier_of(cadence->newest_s + step_s, now_s);
+        cadence->oldest_s = i64_min(cadence->oldest_s + step_s, now_s);
+        cadence->newest_s = i64_min(cadence->newest_s + step_s, now_s);
     }
 }
 
@@ -317,7 +309,7 @@ int64_t cadence_seen_s(const struct cadence *cadence) {
     bool is_import = has_recent_times(cadence) &&
                      interval_of(cadence) > 2 * (int64_t)cadence->pause_s;
 
-    return is_import ? earlier_of(cadence->newest_s, cadence->last_s)
+    return is_import ? i64_min(cadence->newest_s, cadence->last_s)
                      : cadence->last_s;
 }
 
@@ -330,7 +322,7 @@ int64_t cadence_lag_s(const struct cadence *cadence) {
         interval_of(cadence) > 2 * (int64_t)cadence->pause_s) {
         return 0;
     }
-    return later(cadence->last_s - cadence->newest_s, 0) +
+    return i64_max(cadence->last_s - cadence->newest_s, 0) +
            (cadence->pause_s > 2 * interval_of(cadence) ? cadence->pause_s : 0);
 }
 
@@ -351,9 +343,9 @@ int64_t cadence_due_s(const struct cadence *cadence) {
         cadence->last_s - cadence->newest_s <= limit_s) {
         int64_t span_s = cadence->newest_s - cadence->oldest_s;
 
-        limit_s = later(limit_s, earlier_of(2 * span_s, BATCH_MAX_S));
+        limit_s = i64_max(limit_s, i64_min(2 * span_s, BATCH_MAX_S));
     }
-    return seen_s + later(limit_s, allow_break(&cadence->breaks, seen_s));
+    return seen_s + i64_max(limit_s, allow_break(&cadence->breaks, seen_s));
 }
 
 bool cadence_is_overdue(const struct cadence *cadence, int64_t now_s) {
@@ -467,6 +459,6 @@ const char *cadence_parse(const char *line, struct cadence *cadence) {
         .interval_s = to_duration(numbers[3]),
         .pause_s = to_duration(numbers[4]),
         .pause_end_s = numbers[5],
-        .pause_count = (uint8_t)earlier_of(numbers[6], PAUSE_COUNT_MIN)};
+        .pause_count = (uint8_t)i64_min(numbers[6], PAUSE_COUNT_MIN)};
     return line;
 }

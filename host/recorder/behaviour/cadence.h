@@ -30,6 +30,14 @@
 
 #define RECURRENCE_PERIOD_S (15 * 86400) /* it includes two weekends */
 
+static inline int64_t i64_min(int64_t a, int64_t b) {
+    return a < b ? a : b;
+}
+
+static inline int64_t i64_max(int64_t a, int64_t b) {
+    return a > b ? a : b;
+}
+
 /*
  * The two longest durations of the current period and of the previous one. The
  * longest of all may be an outage; the second has recurred. Zeroed is a start.

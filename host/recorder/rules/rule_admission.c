@@ -46,14 +46,12 @@ struct rule_series *rule_admit_series(struct rule_set *set, struct rule *rule,
                                       const struct rule_sample *sample,
                                       struct qres_cell key, const char *label) {
     const struct rule_row *row = sample->row;
-    const struct rule_subject subject = {
-        rule->setting->fingerprint, rule->setting->name, row->stream, label};
     const bool is_full =
         set->series_max != 0 && rule_count_series(rule) >= set->series_max;
 
     /* A series needs no state while its values are in order. */
     if ((is_full || row->is_refused) &&
-        rule_state_find(&set->state, &subject) == NULL &&
+        rule_find_series(set, rule, row->stream, label) == NULL &&
         !((sample->meets_limit || rule->setting->is_no_data) &&
           take_spare(&rule->spares, row, key))) {
         return NULL;

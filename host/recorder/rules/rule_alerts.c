@@ -47,6 +47,11 @@ void rule_value_keep(struct rule_value *kept,
     }
 }
 
+struct series_value rule_value_view(const struct rule_value *kept) {
+    return kept->is_number ? kept->number
+                           : value_of_text(qres_cell_of(kept->text));
+}
+
 const char *rule_value_text(const struct rule_value *kept,
                             char out[RULE_VALUE_SIZE]) {
     const struct series_value *value = &kept->number;
@@ -246,46 +251,56 @@ struct rule_report rule_series_report_end(const struct rule_set *set,
     return report;
 }
 
-bool rule_set_report(struct rule_set *set, const struct alert_key *key,
-                     struct rule_report *report) {
+struct rule_series *rule_find_alerting(struct rule_set *set,
+                                       const struct alert_key *key) {
     for (const struct rule *rule = rule_set_next(set, NULL); rule != NULL;
          rule = rule_set_next(set, rule)) {
-        const struct rule_setting *setting = rule->setting;
-        const struct rule_subject subject = {
-            setting->fingerprint, setting->name, key->stream, key->series};
-        const struct rule_series *series =
-            rule_state_find(&set->state, &subject);
+        const bool is_placeholder =
+            rule->has_placeholder && key->series[0] == '\0';
+        struct rule_series *series = rule_find_series(
+            set, rule, key->stream, is_placeholder ? "{}" : key->series);
 
-        if (series == NULL || series->rule == NULL) {
-            continue;
-        }
-        if (key->node == 0 && series->loss == LOSS_REPORTED) {
-            *report = rule_readings_report(set, series);
-            return true;
-        }
-        if ((key->node == series->node || key->node == HOOK_ANY_RULE) &&
-            series->phase == RULE_FIRING) {
-            *report = report_phase(set, series);
-            report->is_reported = series->is_reported;
-            return true;
+        if (series != NULL &&
+            (key->node == 0 ? series->loss == LOSS_REPORTED
+                            : series->phase == RULE_FIRING &&
+                                  (key->node == series->node ||
+                                   key->node == HOOK_ANY_RULE))) {
+            return series;
         }
     }
-    return false;
+    return NULL;
+}
+
+bool rule_set_report(struct rule_set *set, const struct alert_key *key,
+                     struct rule_report *report) {
+    const struct rule_series *series;
+
+    /* The monitor asks about a sample that may still be in the batch. */
+    if (key->node == HOOK_ANY_RULE) {
+        rule_batch_apply(set);
+    }
+    series = rule_find_alerting(set, key);
+    if (series != NULL && key->node == 0) {
+        *report = rule_readings_report(set, series);
+    } else if (series != NULL) {
+        *report = report_phase(set, series);
+        report->is_reported = series->is_reported;
+    }
+    return series != NULL;
 }
 
 const char *rule_set_worst(struct rule_set *set, const struct alert_key *key,
                            char out[RULE_VALUE_SIZE]) {
-    for (const struct rule *rule = rule_set_next(set, NULL); rule != NULL;
-         rule = rule_set_next(set, rule)) {
-        const struct rule_setting *setting = rule->setting;
-        const struct rule_subject subject = {
-            setting->fingerprint, setting->name, key->stream, key->series};
+    for (size_t i = 0; i < set->rules.count; i++) {
+        const struct rule *rule = &set->rules.items[i];
         const struct rule_series *series =
-            key->node == rule->node ? rule_state_find(&set->state, &subject)
-                                    : NULL;
+            key->node == rule->node
+                ? rule_find_series(set, rule, key->stream, key->series)
+                : NULL;
 
         if (series != NULL && series->phase == RULE_FIRING &&
-            !setting->comparison->is_for_states && !series->is_worst_partial) {
+            !rule->setting->comparison->is_for_states &&
+            !series->is_worst_partial) {
             return rule_number_text(series->worst, out);
         }
     }
@@ -372,18 +387,52 @@ static void end_alert(struct rule_set *set, struct rule_series *series,
         rule_text_copy(known->text, text, sizeof text);
         describe_end(set, series, remark, text);
         ended.text = text;
-        ended.end_s = rule_max(end_ms / 1000, ended.start_s);
+        ended.end_s = i64_max(end_ms / 1000, ended.start_s);
         alert_store_put(&set->hook->alerts, &ended);
     }
+}
+
+static void send_event(struct rule_set *set, struct rule_series *series,
+                       struct hook_event event) {
+    char text[HOOK_TEXT_SIZE];
+
+    event.text = rule_report_text(event.report, text);
+    hook_send(set->hook, &event);
+    rule_state_touch(&set->state, series);
 }
 
 void rule_series_send(struct rule_set *set, struct rule_series *series,
                       struct hook_event event) {
     char text[HOOK_TEXT_SIZE];
 
-    event.text = rule_report_text(event.report, text);
-    hook_send(set->hook, &event);
-    rule_state_touch(&set->state, series);
+    if (hook_is_silenced(set->hook, event.key)) {
+        news("%s: %s; not sent: silenced", event.key.stream,
+             rule_report_text(event.report, text));
+    } else {
+        send_event(set, series, event);
+    }
+}
+
+void rule_series_repeat(struct rule_set *set, struct rule_series *series,
+                        enum event_reach reach, bool is_worse) {
+    struct rule_report report = report_phase(set, series);
+
+    if (is_worse) {
+        report.is_reported = true;
+        report.heading = TITLE_MUCH_WORSE;
+        rule_text_copy(report.statement, report.headline,
+                       sizeof report.headline);
+    }
+    if (is_worse && !series->is_worst_partial) {
+        (void)snprintf(report.remark, sizeof report.remark, " (worst value %s)",
+                       report.worst);
+    }
+    rule_series_send(set, series,
+                     (struct hook_event){.kind = "firing",
+                                         .key = rule_series_key(set, series),
+                                         .is_repeat = true,
+                                         .reach = reach,
+                                         .report = &report});
 }
 
 static void send_phase(struct rule_set *set, struct rule_series *series,
@@ -396,11 +445,11 @@ static void send_phase(struct rule_set *set, struct rule_series *series,
     }
     report.unsent_count = series->unsent_count;
     series->unsent_count = 0;
-    rule_series_send(set, series,
-                     (struct hook_event){
-                         .kind = series->is_reported ? "firing" : "recovered",
-                         .key = rule_series_key(set, series),
-                         .report = &report});
+    send_event(set, series,
+               (struct hook_event){.kind = series->is_reported ? "firing"
+                                                               : "recovered",
+                                   .key = rule_series_key(set, series),
+                                   .report = &report});
 }
 
 void rule_series_tally_unsent(struct rule_set *set,
@@ -613,7 +662,6 @@ void rule_series_report_past(struct rule_set *set, struct rule_series *series,
                              const struct alert *listed,
                              enum event_reach reach) {
     const struct alert_key key = rule_series_key(set, series);
-    bool is_silenced = hook_is_silenced(set->hook, key);
     struct rule_report reports[2];
     char text[ALERT_TEXT_SIZE];
     const struct alert past = {key, found->excursion.start_ms / 1000,
@@ -627,18 +675,13 @@ void rule_series_report_past(struct rule_set *set, struct rule_series *series,
     series->rule->fired_count += reach == EVENT_FOR_ALL;
     /* Only a postponed recovery still needs the end of the last alert. */
     if (!series->is_reported) {
-        series->ended_ms = rule_max(series->ended_ms, found->excursion.end_ms);
+        series->ended_ms = i64_max(series->ended_ms, found->excursion.end_ms);
     }
     for (size_t i = 0; i < 2; i++) {
         struct rule_report *report = &reports[i];
 
         report->is_past = true;
         rule_text_append(LATE_WORDS, report->remark, sizeof report->remark);
-        if (is_silenced) {
-            news("%s: %s; not sent: silenced", key.stream,
-                 rule_report_text(report, text));
-            continue;
-        }
         rule_series_send(
             set, series,
             (struct hook_event){.kind = i == 0 ? "firing" : "recovered",
@@ -681,31 +724,10 @@ void rule_series_correct_past(struct rule_set *set, struct rule_series *series,
     past.key = rule_series_key(set, series); /* the list frees `listed` */
     past.text = text;
     list_past_alert(&set->hook->alerts, &past);
-    if (!hook_is_silenced(set->hook, past.key)) {
-        rule_series_send(set, series,
-                         (struct hook_event){.kind = "recovered",
-                                             .key = past.key,
-                                             .alert = &past,
-                                             .reach = EVENT_TALLY,
-                                             .report = &report});
-    }
-}
-
-void rule_series_report_present(struct rule_set *set,
-                                struct rule_series *series,
-                                enum event_reach reach) {
-    const struct alert_key key = rule_series_key(set, series);
-
-    if (series->phase == RULE_FIRING &&
-        (series->is_reported || (series->is_withheld && reach == EVENT_LATE)) &&
-        !hook_is_silenced(set->hook, key)) {
-        const struct rule_report report = report_phase(set, series);
-
-        rule_series_send(set, series,
-                         (struct hook_event){.kind = "firing",
-                                             .key = key,
-                                             .is_repeat = true,
-                                             .reach = reach,
-                                             .report = &report});
-    }
+    rule_series_send(set, series,
+                     (struct hook_event){.kind = "recovered",
+                                         .key = past.key,
+                                         .alert = &past,
+                                         .reach = EVENT_TALLY,
+                                         .report = &report});
 }

@@ -24,9 +24,7 @@ void rule_kept_fill(struct kept_sample *kept,
 
 const struct rule_sample *rule_kept_view(struct kept_sample *kept,
                                          struct series_value *value) {
-    *value = kept->value.is_number
-                 ? kept->value.number
-                 : value_of_text(qres_cell_of(kept->value.text));
+    *value = rule_value_view(&kept->value);
     kept->sample.row = &kept->row;
     kept->sample.value = value;
     return &kept->sample;

@@ -51,15 +51,8 @@ static void plan_rule(const struct rule_set *set, struct rule_change *change,
 /* Gives the new rules their hidden ones. */
 static bool open_new_gates(struct rule_set *set,
                            const struct rule_change *change) {
-    struct rule *old = set->rules.items;
-    const size_t old_count = set->rules.count;
-    bool is_open;
+    const bool is_open = rule_gates_open(set, change->rules, change->count);
 
-    set->rules.items = change->rules;
-    set->rules.count = change->count;
-    is_open = rule_gates_open(set);
-    set->rules.items = old;
-    set->rules.count = old_count;
     for (size_t i = 0; !is_open && i < change->count; i++) {
         if (change->rules[i].is_new) {
             free(change->rules[i].second);
@@ -150,11 +143,7 @@ static void move_rules(struct rule_set *set, const struct rule_change *change) {
         struct rule *rule = &set->rules.items[i];
 
         if (successor == NULL) {
-            rule_partner_forget(rule);
-            free(rule->unpaired);
-            free(rule->misfit);
-            free(rule->second != NULL ? rule->second->misfit : NULL);
-            free(rule->second);
+            rule_free(rule);
             continue;
         }
         *successor = *rule;

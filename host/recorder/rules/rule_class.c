@@ -84,10 +84,8 @@ static void release_value(struct rule_set *set, uint32_t number) {
     const char *rest = (const char *)name_table_at(&set->held_ids, number).text;
     char stream[HELD_ID_SIZE];
     struct rule_binding *binding = take_binding(set, &rest, stream);
-    const struct series_field field = {
-        take_part(&rest), held->value.is_number
-                              ? held->value.number
-                              : value_of_text(qres_cell_of(held->value.text))};
+    const struct series_field field = {take_part(&rest),
+                                       rule_value_view(&held->value)};
     const struct series_row values = {.time_ns = held->row.time_ms * 1000000,
                                       .key = qres_cell_of(rest),
                                       .fields = &field,

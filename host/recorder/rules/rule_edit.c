@@ -141,7 +141,7 @@ static bool still_holds(struct rule_set *set, const struct rule_series *series,
                         struct rule *rule) {
     const struct rule_setting *setting = rule->setting;
     const int64_t now_s = wall_clock_s();
-    const int64_t now_ms = rule_max(now_s * 1000, series->last_ms);
+    const int64_t now_ms = i64_max(now_s * 1000, series->last_ms);
     const bool is_firing = series->phase == RULE_FIRING;
     struct rule_series trial = *series;
     bool meets;
@@ -197,7 +197,7 @@ static void refit_gate(struct rule_set *set, struct rule_series *series,
         series->gate->is_open = series->gate->meets_limit =
             series->phase != RULE_OK;
         series->gate->at_ms = series->gate->level_ms =
-            rule_max(series->last_ms, wall_clock_s() * 1000);
+            i64_max(series->last_ms, wall_clock_s() * 1000);
     }
 }
 

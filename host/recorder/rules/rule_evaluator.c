@@ -61,7 +61,7 @@ static void complete_duration(struct rule_set *set, struct rule_series *series,
     if (setting->is_no_data && series->phase == RULE_OK) {
         series->since_ms =
             series->gate != NULL
-                ? rule_max(series->last_ms, series->gate->opened_ms)
+                ? i64_max(series->last_ms, series->gate->opened_ms)
                 : series->last_ms;
     } else if (series->phase != RULE_PENDING) {
         return;
@@ -134,7 +134,7 @@ static void move_gate(struct rule_set *set, struct rule_series *series,
     if (!is_armed(series) || until_ms < gate->at_ms) {
         return;
     }
-    for (next_ms = rule_max(gate->at_ms, until_ms - ALERT_EXPIRY_S * 1000);
+    for (next_ms = i64_max(gate->at_ms, until_ms - ALERT_EXPIRY_S * 1000);
          next_ms <= until_ms;) {
         enum gate_state state;
 
@@ -248,8 +248,8 @@ static void note_pause(struct rule_set *set, struct rule_series *series,
     /* A downtime hides samples, but a burst shows that there were none. */
     if (is_new && state->listening_s > last_s &&
         (repeated_s == 0 || repeated_s >= BURST_MAX_S)) {
-        pause_s -= rule_min(state->downtime_s,
-                            rule_min(state->listening_s - last_s, pause_s));
+        pause_s -= i64_min(state->downtime_s,
+                           i64_min(state->listening_s - last_s, pause_s));
         is_new = alarm_is_new(pause_s, previous_s, repeated_s);
     }
     if (awaits_third_sample(series) && (is_new || pause_s < previous_s / 3)) {
@@ -259,7 +259,7 @@ static void note_pause(struct rule_set *set, struct rule_series *series,
         rule_state_touch(&set->state, series);
     }
     series->is_superseded = is_new && series->phase == RULE_FIRING;
-    series->alarm_pause_s = (uint32_t)rule_min(pause_s, UINT32_MAX);
+    series->alarm_pause_s = (uint32_t)i64_min(pause_s, UINT32_MAX);
 }
 
 static void note_variation(struct rule_set *set, struct rule_series *series,
@@ -285,7 +285,7 @@ void rule_evaluate_until(struct rule_set *set, struct rule_series *series,
     complete_duration(set, series, until_ms);
     /* A sampled value would have returned, even after one lost sample. */
     if (awaits_third_sample(series) &&
-        until_ms - rule_max(series->last_ms, set->state.listening_s * 1000) >
+        until_ms - i64_max(series->last_ms, set->state.listening_s * 1000) >
             series->alarm_pause_s * INT64_C(2500)) {
         make_last_sample_alarm(set, series);
     }

@@ -17,11 +17,11 @@
 
 /* ---- life cycle --------------------------------------------------------- */
 
-bool rule_gates_open(struct rule_set *set) {
+bool rule_gates_open(struct rule_set *set, struct rule *rules, size_t count) {
     struct fault fault = {0};
 
-    for (size_t i = 0; i < set->rules.count; i++) {
-        struct rule *rule = &set->rules.items[i];
+    for (size_t i = 0; i < count; i++) {
+        struct rule *rule = &rules[i];
 
         if (rule->setting->schedule.count != 0 && set->zone == NULL &&
             time_zone_open(&set->zone, "local", &fault) != QRES_OK) {
@@ -42,16 +42,12 @@ bool rule_gates_open(struct rule_set *set) {
     return true;
 }
 
-void rule_gates_close(struct rule_set *set) {
-    for (size_t i = 0; i < set->rules.count; i++) {
-        struct rule *rule = &set->rules.items[i];
-
-        rule_partner_forget(rule);
-        free(rule->unpaired);
-        free(rule->second);
-    }
-    time_zone_close(set->zone);
-    set->zone = NULL;
+void rule_free(struct rule *rule) {
+    rule_partner_forget(rule);
+    free(rule->unpaired);
+    free(rule->misfit);
+    free(rule->second != NULL ? rule->second->misfit : NULL);
+    free(rule->second);
 }
 
 struct rule *rule_set_next(const struct rule_set *set,
@@ -137,7 +133,7 @@ static enum gate_state find_partner_state(const struct rule_set *set,
     size_t count = rule_partner_count_changes(partner, time_ms);
 
     if (count < partner->changes.count) {
-        *next_ms = rule_min(*next_ms, changes[count].time_ms);
+        *next_ms = i64_min(*next_ms, changes[count].time_ms);
     }
     /* Where changes were forgotten, a false alert is the lesser evil. */
     if (count == 0) {
@@ -196,8 +192,8 @@ void rule_gate_rewind(struct rule_set *set, struct rule_series *series) {
     count = partner->gate->changes.count;
     known = rule_partner_count_changes(partner->gate, gate->known_ms);
     if (known < count) {
-        gate->at_ms = rule_min(
-            gate->at_ms, rule_max(changes[known].time_ms, gate->level_ms));
+        gate->at_ms = i64_min(gate->at_ms,
+                              i64_max(changes[known].time_ms, gate->level_ms));
     }
     gate->known_ms = changes[count - 1].time_ms;
 }
@@ -213,11 +209,11 @@ void rule_gate_pass_time(struct rule_set *set, struct rule_series *series,
         int64_t extra_s = rule_partner_delay_s(set, partner, now_s) -
                           rule_series_delay_s(series);
 
-        until_ms = rule_min(
-            until_ms, rule_max(until_ms - extra_s * 1000, partner->last_ms));
+        until_ms = i64_min(
+            until_ms, i64_max(until_ms - extra_s * 1000, partner->last_ms));
     }
     if (gate->waiting.count != 0) {
-        until_ms = rule_min(until_ms, gate->waiting.items[0].row.time_ms - 1);
+        until_ms = i64_min(until_ms, gate->waiting.items[0].row.time_ms - 1);
     }
     if (gate->is_from_scan ||
         (series->is_restored && series->rule->setting->is_no_data)) {

@@ -86,8 +86,9 @@ static inline size_t rule_set_number(const struct rule_set *set,
 /* ==== Gates (rule_gate.c) ================================================= */
 
 /* Adds the hidden rules and the time zone. False after logging an error. */
-bool rule_gates_open(struct rule_set *set);
-void rule_gates_close(struct rule_set *set);
+bool rule_gates_open(struct rule_set *set, struct rule *rules, size_t count);
+/* Frees what the rule and its hidden one own. */
+void rule_free(struct rule *rule);
 /* Visits each rule after its hidden one. NULL precedes and follows them all. */
 struct rule *rule_set_next(const struct rule_set *set, const struct rule *rule);
 /* Adds a gate if the rule requires one. False without memory. */

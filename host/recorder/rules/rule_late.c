@@ -73,8 +73,8 @@ static void await_review(struct rule_set *set, struct rule_series *series,
         load->first_s = load->seen_s;
         load->to_ms = to_ms;
     }
-    load->from_ms = rule_min(load->from_ms, from_ms);
-    load->to_ms = rule_max(load->to_ms, to_ms);
+    load->from_ms = i64_min(load->from_ms, from_ms);
+    load->to_ms = i64_max(load->to_ms, to_ms);
     rule_state_touch(&set->state, series);
 }
 
@@ -120,7 +120,7 @@ static void bound_import(struct rule_set *set, struct rule_series *series) {
         load->to_ms =
             load->newest_ms >= series->last_ms
                 ? series->last_ms
-                : rule_min(load->newest_ms + LATE_GAP_MS, load->seen_s * 1000);
+                : i64_min(load->newest_ms + LATE_GAP_MS, load->seen_s * 1000);
         rule_state_touch(&set->state, series);
     }
 }
@@ -181,7 +181,7 @@ void rule_late_note(struct rule_set *set, struct rule_series *series,
         await_review(set, series, row->time_ms,
                      series->gate != NULL ? series->last_ms : row->time_ms);
         if (!is_late) {
-            load->prompt_ms = rule_min(load->prompt_ms, row->time_ms);
+            load->prompt_ms = i64_min(load->prompt_ms, row->time_ms);
         }
     }
 }
@@ -192,7 +192,7 @@ void rule_late_withhold(struct rule_set *set, struct rule_series *series) {
     if (load != NULL && !load->is_import &&
         series->last_ms - series->since_ms <= ALERT_EXPIRY_S * 1000) {
         await_review(set, series, series->since_ms, series->since_ms);
-        load->withheld_ms = rule_min(load->withheld_ms, series->since_ms);
+        load->withheld_ms = i64_min(load->withheld_ms, series->since_ms);
     }
 }
 
@@ -315,17 +315,17 @@ static void report_excursion(struct late_review *review,
     }
     /* A crash may have cost the list its newest alert, but not the series. */
     if (excursion->start_ms < series->ended_ms &&
-        series->ended_ms <= rule_min(excursion->end_ms, load->withheld_ms)) {
+        series->ended_ms <= i64_min(excursion->end_ms, load->withheld_ms)) {
         return;
     }
     /* A full list may have dropped the alert. */
     if (alert_list_may_lack(list, &search.key, search.end_s) &&
-        excursion->start_ms < rule_min(series->ended_ms, load->withheld_ms)) {
+        excursion->start_ms < i64_min(series->ended_ms, load->withheld_ms)) {
         return;
     }
     if (load->withheld_ms < excursion->end_ms + 1000) {
         load->withheld_ms =
-            rule_max(excursion->end_ms, excursion->start_ms + 1000);
+            i64_max(excursion->end_ms, excursion->start_ms + 1000);
     }
     rule_series_report_past(review->set, series, found, search.withheld, reach);
     if (!review->has_reported || review->reach != EVENT_FOR_ALL) {
@@ -350,7 +350,6 @@ static bool is_current(const struct late_review *review) {
 }
 
 static void read_replay_line(struct late_review *review, char *line) {
-    const struct rule_setting *setting = review->rule->setting;
     struct rule_set *set = review->set;
     struct replay_result found;
     struct rule_series *series;
@@ -358,10 +357,8 @@ static void read_replay_line(struct late_review *review, char *line) {
     if (!rule_result_parse(set, line, &found)) {
         return;
     }
-    series = rule_state_find(
-        &set->state, &(struct rule_subject){setting->fingerprint, setting->name,
-                                            review->stream, found.series});
-    if (series == NULL || series->rule == NULL || series->late == NULL ||
+    series = rule_find_series(set, review->rule, review->stream, found.series);
+    if (series == NULL || series->late == NULL ||
         series->late->from_ms == LATE_NONE) {
         review->has_reported = false;
         return;
@@ -370,10 +367,13 @@ static void read_replay_line(struct late_review *review, char *line) {
         report_excursion(review, series, &found);
         return;
     }
-    if (review->has_reported) {
-        rule_series_report_present(set, series, review->reach);
-        review->has_reported = false;
+    /* The last event of a firing series must be `firing`. */
+    if (review->has_reported && series->phase == RULE_FIRING &&
+        (series->is_reported ||
+         (series->is_withheld && review->reach == EVENT_LATE))) {
+        rule_series_repeat(set, series, review->reach, false);
     }
+    review->has_reported = false;
     finish_review(set, series,
                   found.kind == REPLAY_OK ||
                       (found.kind == REPLAY_MET &&
@@ -481,7 +481,7 @@ static void take_from_partner(struct rule_set *set, struct rule_series *series,
         series->late->mark_ms = series->last_ms;
         series->late->is_late |= second->late->is_late;
         series->late->prompt_ms =
-            rule_min(series->late->prompt_ms, second->late->prompt_ms);
+            i64_min(series->late->prompt_ms, second->late->prompt_ms);
     }
 }
 
@@ -567,8 +567,8 @@ static void add_series(struct rule_set *set, struct rule_series *series,
             ? ""
             : put_number(request->numbers[3 + request->count], load->mark_ms);
     words[2] = name_partner(set, series).series;
-    request->from_s = rule_min(request->from_s, load->from_ms / 1000);
-    request->end_s = rule_max(request->end_s, series->last_ms / 1000);
+    request->from_s = i64_min(request->from_s, load->from_ms / 1000);
+    request->end_s = i64_max(request->end_s, series->last_ms / 1000);
     request->count++;
 }
 

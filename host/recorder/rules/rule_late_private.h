@@ -94,9 +94,5 @@ void rule_series_report_past(struct rule_set *set, struct rule_series *series,
 void rule_series_correct_past(struct rule_set *set, struct rule_series *series,
                               const struct replay_result *found,
                               const struct alert *listed);
-/* Sends `firing` again, which must be the last event of a firing series. */
-void rule_series_report_present(struct rule_set *set,
-                                struct rule_series *series,
-                                enum event_reach reach);
 
 #endif

@@ -164,11 +164,6 @@ bool rule_setting_names_stream(const struct rule_setting *setting,
             rule_find_field(setting->second, state, stream) != NULL);
 }
 
-bool rule_names_stream(const struct rule_set *set, const struct rule *rule,
-                       const char *stream) {
-    return rule_setting_names_stream(rule->setting, set->directory, stream);
-}
-
 bool rule_selects_subject(const struct rule_set *set,
                           const struct rule_setting *setting,
                           struct rule_subject subject) {
@@ -194,15 +189,6 @@ bool rule_was_narrowed(const struct rule *rule, struct rule_subject subject) {
     return has_literal_star(&rule->setting->selector) &&
            strchr(subject.series, '*') == NULL &&
            strstr(subject.stream, "%2A") == NULL;
-}
-
-static uint32_t read_database(const struct rule_set *set, const char *stream) {
-    struct stream_owner owner;
-
-    (void)stream_owner_read(set->directory, stream, &owner, &(struct fault){0});
-    return owner.database[0] != '\0'
-               ? (uint32_t)alert_hash(0, owner.database) | 1
-               : 0;
 }
 
 static uint32_t bind_stream(struct rule_set *set, const char *stream) {
@@ -265,8 +251,14 @@ static uint32_t find_database(struct rule_set *set, const char *stream) {
     if (number == NAME_NONE && ARRAY_RESERVE(&set->databases, 1) == QRES_OK &&
         (number = name_table_add(&set->database_streams,
                                  qres_cell_of(stream))) != NAME_NONE) {
+        struct stream_owner owner;
+
+        (void)stream_owner_read(set->directory, stream, &owner,
+                                &(struct fault){0});
         set->databases.items[set->databases.count++] =
-            read_database(set, stream);
+            owner.database[0] != '\0'
+                ? (uint32_t)alert_hash(0, owner.database) | 1
+                : 0;
     }
     return number != NAME_NONE ? set->databases.items[number] : 0;
 }
@@ -378,6 +370,16 @@ static unsigned find_order(const struct series_value *value,
     return order < 0 ? RULE_BELOW : order > 0 ? RULE_ABOVE : RULE_EQUAL;
 }
 
+struct rule_series *rule_find_series(struct rule_set *set,
+                                     const struct rule *rule,
+                                     const char *stream, const char *label) {
+    const struct rule_subject subject = {rule->setting->fingerprint,
+                                         rule->setting->name, stream, label};
+    struct rule_series *series = rule_state_find(&set->state, &subject);
+
+    return series != NULL && series->rule != NULL ? series : NULL;
+}
+
 struct rule_series *rule_claim_series(struct rule_set *set, struct rule *rule,
                                       const char *stream, const char *label) {
     const struct rule_subject subject = {rule->setting->fingerprint,
@@ -421,9 +423,7 @@ bool rule_compare_sample(struct rule *rule, struct rule_sample *sample) {
 enum rule_fit rule_try_value(const struct rule_set *set,
                              struct rule_series *series,
                              const struct rule_value *kept) {
-    const struct series_value value =
-        kept->is_number ? kept->number
-                        : value_of_text(qres_cell_of(kept->text));
+    const struct series_value value = rule_value_view(kept);
     const struct rule_probe probe = series->probe;
     struct rule rule = *series->rule; /* a trial is no match */
     struct rule_sample sample = {.value = &value};
@@ -437,15 +437,6 @@ enum rule_fit rule_try_value(const struct rule_set *set,
     return !is_reading          ? FIT_UNKNOWN
            : sample.meets_clear ? FIT_CONTINUES
                                 : FIT_ENDS;
-}
-
-static struct rule_series *find_series(struct rule_set *set,
-                                       const struct rule *rule,
-                                       const char *stream, const char *label) {
-    const struct rule_subject subject = {rule->setting->fingerprint,
-                                         rule->setting->name, stream, label};
-
-    return rule_state_find(&set->state, &subject);
 }
 
 /* Returns the series of the field, or NULL. */
@@ -472,7 +463,7 @@ static struct rule_series *check_field(struct rule_set *set,
     }
     /* A rule does not miss the readings of a field that it never applied to. */
     series = sample.is_unknown && (!has_type || binding->is_pattern)
-                 ? find_series(set, binding->rule, row->stream, label)
+                 ? rule_find_series(set, binding->rule, row->stream, label)
                  : rule_admit_series(set, binding->rule, &sample, key, label);
     if (series != NULL) {
         set->on_sample(set, series, &sample);
@@ -503,18 +494,6 @@ static void check_presence(struct rule_set *set, struct rule *rule,
 
 /* ---- rows --------------------------------------------------------------- */
 
-static bool has_tags(struct rule *rule, struct qres_cell key,
-                     struct qres_cell device_class) {
-    bool is_selected =
-        series_selector_has_device(&rule->setting->selector, key, device_class);
-
-    rule_note_match(rule, is_selected ? MATCH_TAGS : MATCH_STREAM);
-    if (rule->match == MATCH_STREAM && rule->near_tries < NEAR_TRIES_MAX) {
-        suggest_tags(rule, key, device_class);
-    }
-    return is_selected;
-}
-
 static bool is_field(const struct rule_binding *binding,
                      struct qres_cell name) {
     if (binding->is_pattern) {
@@ -529,13 +508,18 @@ static bool check_device(struct rule_set *set,
                          const struct rule_binding *binding,
                          const struct rule_row *row, struct qres_cell key,
                          struct qres_cell device_class) {
-    if (!has_tags(binding->rule, key, device_class)) {
-        return false;
+    struct rule *rule = binding->rule;
+    const bool is_selected =
+        series_selector_has_device(&rule->setting->selector, key, device_class);
+
+    rule_note_match(rule, is_selected ? MATCH_TAGS : MATCH_STREAM);
+    if (rule->match == MATCH_STREAM && rule->near_tries < NEAR_TRIES_MAX) {
+        suggest_tags(rule, key, device_class);
     }
-    if (binding->field.size == 0) {
-        check_presence(set, binding->rule, row, key);
+    if (is_selected && binding->field.size == 0) {
+        check_presence(set, rule, row, key);
     }
-    return binding->field.size != 0;
+    return is_selected && binding->field.size != 0;
 }
 
 static void note_field_present(struct rule_binding *binding,
@@ -568,7 +552,7 @@ static void note_field_absent(struct rule_set *set,
     struct rule_series *series;
 
     (void)series_name_label(binding->field, key, label);
-    series = find_series(set, binding->rule, row->stream, label);
+    series = rule_find_series(set, binding->rule, row->stream, label);
     if (series != NULL && series->absent_rows < RULE_ABSENT_ROWS &&
         row->time_ms >= series->last_ms) {
         series->absent_rows++;

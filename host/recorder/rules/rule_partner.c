@@ -382,7 +382,7 @@ void rule_partner_put(struct rule_set *set, struct rule_series *partner,
         last->time_ms > partner->last_ms) {
         rule_partner_add_change(gate, change,
                                 set->hook != NULL ? GATE_CHANGE_MAX : SIZE_MAX);
-        gate->unsaved_ms = rule_min(gate->unsaved_ms, change.time_ms);
+        gate->unsaved_ms = i64_min(gate->unsaved_ms, change.time_ms);
         rule_state_touch(&set->state, partner);
     }
 }
@@ -392,7 +392,7 @@ int64_t rule_partner_delay_s(const struct rule_set *set,
     if (partner->is_restored && llabs(now_s - set->ready_s) < START_GRACE_S) {
         return DELAY_MAX_S;
     }
-    return rule_min(rule_series_delay_s(partner) +
-                        rule_readings_extra_delay_s(partner),
-                    DELAY_MAX_S);
+    return i64_min(rule_series_delay_s(partner) +
+                       rule_readings_extra_delay_s(partner),
+                   DELAY_MAX_S);
 }

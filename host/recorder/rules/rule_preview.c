@@ -71,7 +71,7 @@ static void on_preview_sample(struct rule_set *set, struct rule_series *series,
         return;
     }
     if (series->rule->first == NULL && !sample->is_unknown) {
-        preview->first_ms = rule_min(preview->first_ms, sample->row->time_ms);
+        preview->first_ms = i64_min(preview->first_ms, sample->row->time_ms);
     }
     replay_put_sample(set, series, sample);
 }
@@ -142,7 +142,7 @@ static void print_preview(const struct preview *preview) {
     json_open_compact(&json, NULL, '{');
     json_count_or_null(
         &json, "from_ms", preview->first_ms != INT64_MAX,
-        (uint64_t)rule_max(preview->first_ms, preview->replay.from_s * 1000));
+        (uint64_t)i64_max(preview->first_ms, preview->replay.from_s * 1000));
     json_integer(&json, "to_ms", preview->now_s * 1000);
     json_count(&json, "series", rule_count_series(set->rules.items));
     json_count(&json, "fired", preview->fired_count);

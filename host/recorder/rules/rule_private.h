@@ -115,6 +115,10 @@ struct kept_sample {
     uint32_t series; /* its number; NAME_NONE: it was removed */
 };
 
+/* NULL if the rule has no such series, or has retired it. */
+struct rule_series *rule_find_series(struct rule_set *set,
+                                     const struct rule *rule,
+                                     const char *stream, const char *label);
 /* Finds or adds a series of the rule. NULL without memory. */
 struct rule_series *rule_claim_series(struct rule_set *set, struct rule *rule,
                                       const char *stream, const char *label);
@@ -127,8 +131,6 @@ void rule_bind_streams(struct rule_set *set);
 struct rule_binding *rule_find_binding(struct rule_set *set, const char *stream,
                                        uint64_t fingerprint);
 void rule_note_match(struct rule *rule, enum rule_match match);
-bool rule_names_stream(const struct rule_set *set, const struct rule *rule,
-                       const char *stream);
 /* Whether its selector selects a series, which may be another rule's. */
 bool rule_selects_subject(const struct rule_set *set,
                           const struct rule_setting *setting,
@@ -353,6 +355,8 @@ struct rule_words {
 void rule_text_copy(const char *text, char *out, size_t out_size);
 void rule_text_append(const char *text, char *out, size_t out_size);
 void rule_value_keep(struct rule_value *kept, const struct series_value *value);
+/* The result is valid as long as `kept`. */
+struct series_value rule_value_view(const struct rule_value *kept);
 /* 0 if it is not a number or a Boolean. */
 double rule_value_number(const struct rule_value *kept);
 /* Returns `out`. */
@@ -367,6 +371,9 @@ struct alert_key rule_series_key(const struct rule_set *set,
                                  const struct rule_series *series);
 /* Raises the alert of a firing series. */
 void rule_series_list(struct rule_set *set, const struct rule_series *series);
+/* The series of an active alert; or NULL. */
+struct rule_series *rule_find_alerting(struct rule_set *set,
+                                       const struct alert_key *key);
 /* For hook->report_rule. */
 bool rule_set_report(struct rule_set *set, const struct alert_key *key,
                      struct rule_report *report);
@@ -374,7 +381,10 @@ bool rule_set_report(struct rule_set *set, const struct alert_key *key,
 struct rule_report rule_series_report_end(const struct rule_set *set,
                                           const struct rule_series *series,
                                           const char *reason);
-/* The text of the event comes from its report. */
+/* Sends `firing` again, with `is_worse` as news of a much worse value. */
+void rule_series_repeat(struct rule_set *set, struct rule_series *series,
+                        enum event_reach reach, bool is_worse);
+/* The text of the event comes from its report. A silenced one is only logged. */
 void rule_series_send(struct rule_set *set, struct rule_series *series,
                       struct hook_event event);
 /* For a recovered series: has summaries count the firings that it withheld. */

@@ -79,7 +79,7 @@ static void add_audience(struct rule_set *set,
     target_names_join(set->loss_targets, sizeof set->loss_targets,
                       setting->targets);
     if (report->priority != 0 || setting->priority > RULE_PRIORITY_USUAL) {
-        report->priority = (unsigned)rule_max(report->priority, priority);
+        report->priority = (unsigned)i64_max(report->priority, priority);
     }
     report->targets = set->loss_targets;
 }
@@ -126,7 +126,7 @@ struct alert_key rule_readings_key(const struct rule_set *set,
 int64_t rule_readings_since_s(const struct rule_series *series) {
     return series->unknown_s != 0
                ? series->unknown_s
-               : rule_min(series->last_ms / 1000, series->seen_s);
+               : i64_min(series->last_ms / 1000, series->seen_s);
 }
 
 void rule_readings_list(struct rule_set *set,
@@ -137,23 +137,6 @@ void rule_readings_list(struct rule_set *set,
                    series->rule->setting->name);
     alert_store_raise(&set->hook->alerts, rule_readings_key(set, series),
                       rule_readings_since_s(series), text);
-}
-
-static void send_event(struct rule_set *set, struct rule_series *series,
-                       const char *kind, const struct rule_report *report,
-                       unsigned withheld) {
-    const struct hook_event event = {.kind = kind,
-                                     .key = rule_readings_key(set, series),
-                                     .withheld = withheld,
-                                     .report = report};
-    char text[HOOK_TEXT_SIZE];
-
-    if (hook_is_silenced(set->hook, event.key)) {
-        news("%s: %s; not sent: silenced", event.key.stream,
-             rule_report_text(report, text));
-    } else {
-        rule_series_send(set, series, event);
-    }
 }
 
 struct rule_report rule_readings_report(struct rule_set *set,
@@ -190,12 +173,17 @@ void rule_readings_notify(struct rule_set *set, struct rule_series *series,
     struct rule_report report = rule_readings_report(set, series);
 
     rule_text_append(remark, report.remark, sizeof report.remark);
-    send_event(set, series, "missing", &report, withheld);
+    rule_series_send(set, series,
+                     (struct hook_event){.kind = "missing",
+                                         .key = rule_readings_key(set, series),
+                                         .withheld = withheld,
+                                         .report = &report});
 }
 
 void rule_readings_end_loss(struct rule_set *set, struct rule_series *series,
                             const char *reason) {
     if (series->loss == LOSS_REPORTED) {
+        const struct alert_key key = rule_readings_key(set, series);
         const struct rule_words words = rule_series_words(set, series);
         struct rule_report report = {REPORT_READINGS_AGAIN, words.rule,
                                      .series = words.series};
@@ -208,9 +196,10 @@ void rule_readings_end_loss(struct rule_set *set, struct rule_series *series,
             rule_text_copy(words.shown, report.shown, sizeof report.shown);
             rule_update_end(set, series, &report);
         }
-        alert_store_end(&set->hook->alerts, rule_readings_key(set, series),
-                        wall_clock_s());
-        send_event(set, series, "healthy", &report, 0);
+        alert_store_end(&set->hook->alerts, key, wall_clock_s());
+        rule_series_send(set, series,
+                         (struct hook_event){
+                             .kind = "healthy", .key = key, .report = &report});
     }
     if (series->rule != NULL) {
         series->rule->lost_count -= series->loss != LOSS_NONE;
@@ -254,9 +243,9 @@ static int64_t shorten_hold_s(struct behaviour known,
     }
     /* A series with few samples has no hold time yet. */
     if (known.is_paced && (known.hold_s != 0 || !is_omitted(series))) {
-        return rule_max(
+        return i64_max(
             known.quiet_s,
-            rule_min(known.hold_s, MISSED_MAX * choose_step_s(known, series)));
+            i64_min(known.hold_s, MISSED_MAX * choose_step_s(known, series)));
     }
     if (is_omitted(series)) {
         return UNKNOWN_MAX_S;
@@ -264,8 +253,8 @@ static int64_t shorten_hold_s(struct behaviour known,
     if (known.has_heartbeat ||
         (known.is_mature && known.kind == VALUE_MEASUREMENT &&
          !known.can_idle)) {
-        return rule_min(hold_s,
-                        rule_max(MISSED_MAX * known.gap_s, UNKNOWN_MAX_S));
+        return i64_min(hold_s,
+                       i64_max(MISSED_MAX * known.gap_s, UNKNOWN_MAX_S));
     }
     return hold_s;
 }
@@ -276,24 +265,23 @@ void rule_readings_note_burst(struct rule_series *series, int64_t now_s) {
     /* Unlike an import, an upload covers only the pause before it. */
     int64_t delay_s =
         series->seen_s != 0 && !series->is_restored
-            ? rule_min(series->delays_s[0], now_s - series->last_ms / 1000)
+            ? i64_min(series->delays_s[0], now_s - series->last_ms / 1000)
             : 0;
 
-    credits[0] = (uint8_t)rule_max(credits[0] - 1, 0);
-    credits[1] = (uint8_t)rule_max(credits[1] - 1, 0);
+    credits[0] = (uint8_t)i64_max(credits[0] - 1, 0);
+    credits[1] = (uint8_t)i64_max(credits[1] - 1, 0);
     if (delay_s > before_s + before_s / 4 + UPLOAD_SLACK_S) {
         credits[1] = credits[0];
         credits[0] = UPLOAD_HABIT_COUNT;
     }
     if (delay_s > UPLOAD_SLACK_S) {
         int64_t max_s =
-            rule_max(UPLOAD_GROWTH * recurrence_usual_s(&series->upload_delays),
-                     RULE_FIRST_BATCH_MAX_S);
+            i64_max(UPLOAD_GROWTH * recurrence_usual_s(&series->upload_delays),
+                    RULE_FIRST_BATCH_MAX_S);
 
-        recurrence_add(
-            &series->upload_delays,
-            (uint32_t)rule_min(rule_min(delay_s, max_s), UPLOAD_MAX_S),
-            (uint32_t)now_s);
+        recurrence_add(&series->upload_delays,
+                       (uint32_t)i64_min(i64_min(delay_s, max_s), UPLOAD_MAX_S),
+                       (uint32_t)now_s);
     }
 }
 
@@ -304,10 +292,10 @@ int64_t rule_readings_extra_delay_s(const struct rule_series *series) {
 
     /* One slow upload is an outage, but two recent ones are a habit. */
     if (series->slow_credits[1] != 0) {
-        delay_s = rule_max(delay_s,
-                           recurrence_usual_s(&series->upload_delays) * 5 / 4);
+        delay_s = i64_max(delay_s,
+                          recurrence_usual_s(&series->upload_delays) * 5 / 4);
     }
-    return rule_max(delay_s - rule_series_delay_s(series), 0);
+    return i64_max(delay_s - rule_series_delay_s(series), 0);
 }
 
 int64_t rule_readings_hold_s(const struct rule_set *set,
@@ -315,7 +303,7 @@ int64_t rule_readings_hold_s(const struct rule_set *set,
     int64_t hold_s =
         shorten_hold_s(rule_readings_behaviour(set, series), series);
 
-    return hold_s != 0 ? rule_max(hold_s, HOLD_MIN_S) +
+    return hold_s != 0 ? i64_max(hold_s, HOLD_MIN_S) +
                              rule_readings_extra_delay_s(series)
                        : 0;
 }
@@ -359,7 +347,7 @@ static void apply_partner(struct rule_set *set, struct rule_series *series,
     } else if (partner->gate->changes.count > 1 &&
                last->time_ms - last[-1].time_ms > UNKNOWN_MAX_S * 1000 &&
                now_s - series->seen_s < CONDITION_MAX_S) {
-        window->start_s = rule_max(window->start_s, last->time_ms / 1000);
+        window->start_s = i64_max(window->start_s, last->time_ms / 1000);
     }
 }
 
@@ -386,10 +374,10 @@ static bool is_expected(struct rule_set *set, struct rule_series *series,
     wait_s = rule_readings_hold_s(set, series);
     /* The report replaces the alert that the old value would have raised. */
     if (rule_gate_is_stale(series)) {
-        wait_s = rule_min(wait_s, series->rule->setting->duration_ms / 1000);
+        wait_s = i64_min(wait_s, series->rule->setting->duration_ms / 1000);
     }
     return open_s >
-           rule_max(wait_s, UNKNOWN_MAX_S) + rule_series_delay_s(series);
+           i64_max(wait_s, UNKNOWN_MAX_S) + rule_series_delay_s(series);
 }
 
 /* In a sparse table, nulls fill the rows before and after each value. */
@@ -406,9 +394,9 @@ static bool has_exceeded_hold(const struct rule_set *set,
 
     /* A stated silence is between arrivals, however old their rows are. */
     if (known.is_stated && !known.has_set_hold) {
-        return rule_min(now_s - series->seen_s,
-                        rule_series_awaited_s(set, series, now_s)) >
-               rule_max(shorten_hold_s(known, series), HOLD_MIN_S);
+        return i64_min(now_s - series->seen_s,
+                       rule_series_awaited_s(set, series, now_s)) >
+               i64_max(shorten_hold_s(known, series), HOLD_MIN_S);
     }
     hold_s = rule_readings_hold_s(set, series);
     return hold_s != 0 && held_s > hold_s;
@@ -416,8 +404,8 @@ static bool has_exceeded_hold(const struct rule_set *set,
 
 static bool has_lost_readings(struct rule_set *set, struct rule_series *series,
                               int64_t now_s) {
-    int64_t held_s = rule_min(rule_series_held_s(series, now_s),
-                              rule_series_awaited_s(set, series, now_s));
+    int64_t held_s = i64_min(rule_series_held_s(series, now_s),
+                             rule_series_awaited_s(set, series, now_s));
 
     if (is_unavailable(set, series) &&
         !rule_readings_behaviour(set, series).has_set_hold) {
@@ -524,11 +512,11 @@ bool rule_readings_admit(struct rule_set *set, const struct rule_lack *lack,
                          int64_t now_s) {
     const struct rule_series *series = find_lacking(set, lack);
     const int64_t wait_s =
-        rule_max(lack->is_unavailable ? 0 : rule_readings_hold_s(set, series),
-                 HOLD_MIN_S);
+        i64_max(lack->is_unavailable ? 0 : rule_readings_hold_s(set, series),
+                HOLD_MIN_S);
 
     return (series->lost_s == 0 || lack->sent_s != 0 ||
-            llabs(now_s - rule_max(series->lost_s, set->ready_s)) >= wait_s) &&
+            llabs(now_s - i64_max(series->lost_s, set->ready_s)) >= wait_s) &&
            event_limit_take(&set->loss_quota, RECORDER_EVENTS_MAX, now_s);
 }
 

@@ -272,7 +272,7 @@ static void parse_load(struct record *record) {
                            .first_s = numbers[1],
                            .from_ms = numbers[2],
                            .to_ms = numbers[3],
-                           .newest_ms = rule_min(numbers[3], series->last_ms),
+                           .newest_ms = i64_min(numbers[3], series->last_ms),
                            .prompt_ms = numbers[4],
                            .withheld_ms = numbers[5],
                            .mark_ms = series->last_ms};

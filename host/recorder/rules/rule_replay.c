@@ -178,7 +178,8 @@ static void read_stream(struct replay *replay, const char *stream) {
     for (size_t i = 0; i < set->rules.count; i++) {
         const struct rule *rule = &set->rules.items[i];
 
-        if (rule->is_scanned || !rule_names_stream(set, rule, stream) ||
+        if (rule->is_scanned ||
+            !rule_setting_names_stream(rule->setting, set->directory, stream) ||
             (replay->reads_partners && rule->second == NULL)) {
             continue;
         }
@@ -236,7 +237,9 @@ char **replay_open(struct replay *replay, char **rules, size_t count_max) {
             QRES_OK;
     }
     replay->has_failed |=
-        replay->set.rules.count == 0 || !rule_gates_open(&replay->set);
+        replay->set.rules.count == 0 ||
+        !rule_gates_open(&replay->set, replay->set.rules.items,
+                         replay->set.rules.count);
     return rules;
 }
 
@@ -259,7 +262,7 @@ static int count_column_rows(const struct replay_track *track) {
         return 0;
     }
     return track->sample_count > track->table_rows / 2
-               ? (int)rule_min(track->sample_count, RULE_COLUMN_ROWS)
+               ? (int)i64_min(track->sample_count, RULE_COLUMN_ROWS)
                : RULE_COLUMN_INTERMITTENT;
 }
 

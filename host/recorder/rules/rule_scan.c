@@ -76,7 +76,7 @@ static bool is_outdated(const struct rule_set *set,
     const int64_t last_s = found->excursion.end_ms / 1000;
     const struct hook *hook = set->hook;
 
-    return last_s < rule_max(now_s - ALERT_EXPIRY_S, 1) ||
+    return last_s < i64_max(now_s - ALERT_EXPIRY_S, 1) ||
            entity_find(hook->behaviours, found->stream, found->series)
                    .ended_s >= last_s ||
            (hook->sources != NULL &&
@@ -144,7 +144,7 @@ static void read_scan_line(struct rule_set *set, char *line) {
                                found.series);
     if (series != NULL) {
         series->column_rows =
-            (uint8_t)rule_max(series->column_rows, found.column_rows);
+            (uint8_t)i64_max(series->column_rows, found.column_rows);
         series->has_varied |= found.has_varied;
         restore_value(set, series, &found, sample);
     }

@@ -24,19 +24,19 @@
 /* ---- the sender's delay ------------------------------------------------- */
 
 static uint32_t to_duration(int64_t seconds) {
-    return (uint32_t)rule_min(rule_max(seconds, 0), UINT32_MAX);
+    return (uint32_t)i64_min(i64_max(seconds, 0), UINT32_MAX);
 }
 
 /* How old the last sample was when it arrived. */
 static int64_t lag_of(const struct rule_series *series) {
-    return rule_max(series->seen_s - series->last_ms / 1000, 0);
+    return i64_max(series->seen_s - series->last_ms / 1000, 0);
 }
 
 /* Returns whether the change is worth saving. */
 static bool note_burst(const struct rule_set *set, struct rule_series *series,
                        const struct rule_row *row) {
     uint32_t *delays_s = series->delays_s;
-    int64_t before_s = rule_min(delays_s[0], delays_s[1]);
+    int64_t before_s = i64_min(delays_s[0], delays_s[1]);
     int64_t delay_s = row->now_s - row->time_ms / 1000;
 
     if (delay_s >= BURST_PAUSE_S && series->is_restored &&
@@ -46,8 +46,8 @@ static bool note_burst(const struct rule_set *set, struct rule_series *series,
     /* The batch may have begun with rows that lacked a value. */
     if (delay_s >= BURST_PAUSE_S &&
         (series->unknown_s != 0 || series->absent_rows != 0)) {
-        delay_s = rule_max(
-            delay_s, rule_min(before_s, row->now_s - series->last_ms / 1000));
+        delay_s = i64_max(
+            delay_s, i64_min(before_s, row->now_s - series->last_ms / 1000));
     }
     /* A sender with bounds delays only the rows that change little. */
     if (delay_s >= BURST_PAUSE_S &&
@@ -87,15 +87,15 @@ static void note_older_row(struct rule_set *set, struct rule_series *series,
 int64_t rule_series_delay_s(const struct rule_series *series) {
     const uint32_t *delays_s = series->delays_s;
     int64_t lag_s = lag_of(series);
-    int64_t usual_s = rule_min(delays_s[0], delays_s[1]);
+    int64_t usual_s = i64_min(delays_s[0], delays_s[1]);
 
     /* Unlike an import, a batch recurs, and covers only the pause before it. */
     if (delays_s[1] > RULE_FIRST_BATCH_MAX_S) {
         usual_s = delays_s[1] / 4 > delays_s[0]
                       ? 0
-                      : rule_min(usual_s, lag_s + series->pause_s);
+                      : i64_min(usual_s, lag_s + series->pause_s);
     }
-    return usual_s + rule_max(usual_s - lag_s, 0) / 4;
+    return usual_s + i64_max(usual_s - lag_s, 0) / 4;
 }
 
 int64_t rule_series_held_s(const struct rule_series *series, int64_t now_s) {
@@ -107,10 +107,10 @@ int64_t rule_series_held_s(const struct rule_series *series, int64_t now_s) {
 int64_t rule_series_awaited_s(const struct rule_set *set,
                               const struct rule_series *series, int64_t now_s) {
     int64_t awaited_s = llabs(now_s - set->state.listening_s) -
-                        rule_min(rule_series_delay_s(series), series->pause_s);
+                        i64_min(rule_series_delay_s(series), series->pause_s);
 
     return series->is_restored &&
-                   awaited_s < rule_max(set->state.downtime_s, AWAIT_MIN_S)
+                   awaited_s < i64_max(set->state.downtime_s, AWAIT_MIN_S)
                ? awaited_s
                : INT64_MAX;
 }
@@ -133,8 +133,8 @@ bool rule_series_is_settled(const struct rule_set *set,
                (set->has_input_ended && series->late != NULL);
     }
     return set->has_input_ended ||
-           idle_s >= rule_min(rule_max(lag_of(series), series->delays_s[0]),
-                              BURST_PAUSE_S);
+           idle_s >= i64_min(i64_max(lag_of(series), series->delays_s[0]),
+                             BURST_PAUSE_S);
 }
 
 /* ---- wrong clocks ------------------------------------------------------- */
@@ -164,7 +164,7 @@ static bool is_clock_set_back(struct rule_series *series,
 static int64_t measure_step_ms(const struct rule_series *series,
                                const struct rule_row *row) {
     int64_t step_ms = row->time_ms - series->last_ms;
-    int64_t idle_ms = rule_max(row->now_s - series->seen_s, 0) * 1000;
+    int64_t idle_ms = i64_max(row->now_s - series->seen_s, 0) * 1000;
 
     if (step_ms < 0 || (step_ms - idle_ms > ALERT_EXPIRY_S * 1000 &&
                         row->time_ms > (row->now_s - CLOCK_SLACK_S) * 1000)) {
@@ -288,7 +288,7 @@ static void note_arrival(struct rule_set *set, struct rule_series *series,
         rule_state_touch(&set->state, series);
     }
     series->last_ms = row->time_ms;
-    series->newest_ms = rule_max(series->newest_ms, row->time_ms);
+    series->newest_ms = i64_max(series->newest_ms, row->time_ms);
     series->seen_s = row->now_s;
     series->behind_s = 0;
     series->is_restored = false;
@@ -316,7 +316,7 @@ static void put_unknown(struct rule_set *set, struct rule_series *series,
     if (series->unknown_s == 0 && (row->time_ms >= series->last_ms ||
                                    row->time_ms / 1000 >= series->seen_s)) {
         series->unknown_s =
-            rule_max(rule_min(row->time_ms / 1000, row->now_s), 1);
+            i64_max(i64_min(row->time_ms / 1000, row->now_s), 1);
     }
 }
 
@@ -463,7 +463,7 @@ static void put_reading(struct rule_set *set, struct rule_series *series,
     note_arrival(set, series, row);
     if (is_older) { /* its lag is the error of a clock */
         series->delays_s[0] = series->delays_s[1] =
-            to_duration(rule_max(series->delays_s[0], lag_of(series)));
+            to_duration(i64_max(series->delays_s[0], lag_of(series)));
     }
     apply_value(set, series, sample);
     if (series->is_reported != (series->phase == RULE_FIRING)) {
@@ -511,7 +511,7 @@ void rule_series_put(struct rule_set *set, struct rule_series *series,
 void rule_series_put_stored(struct rule_set *set, struct rule_series *series,
                             const struct rule_sample *sample) {
     const struct rule_row *row = sample->row;
-    int64_t time_s = rule_min(row->time_ms / 1000, row->now_s);
+    int64_t time_s = i64_min(row->time_ms / 1000, row->now_s);
 
     if (rule_gate_has_waiting(series)) {
         return;
@@ -535,7 +535,7 @@ void rule_series_put_stored(struct rule_set *set, struct rule_series *series,
         series->gate->is_open = false; /* it was left alone */
     }
     series->last_ms = series->newest_ms = row->time_ms;
-    series->seen_s = rule_max(series->seen_s, time_s);
+    series->seen_s = i64_max(series->seen_s, time_s);
     rule_state_touch(&set->state, series);
     apply_value(set, series, sample);
 }

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "databases.h"
-#include "rule_gate_private.h"
+#include "row_time.h"
 #include "rule_late_private.h"
 #include "settings.h"
 #include "wall_clock.h"
@@ -19,15 +19,6 @@
 #define LOSS_INTERVAL_S  10
 #define SERIES_USUAL_MAX 100000 /* files can exceed a smaller max-series */
 #define RUNNING_NOTE_S   3600   /* bounds the downtime after a crash */
-
-static bool report_rule(struct rule_set *set, const struct alert_key *key,
-                        struct rule_report *report) {
-    /* The monitor asks about a sample that may still be in the batch. */
-    if (key->node == HOOK_ANY_RULE) {
-        rule_batch_apply(set);
-    }
-    return rule_set_report(set, key, report);
-}
 
 void rule_set_flush(struct rule_set *set) {
     rule_batch_apply(set);
@@ -46,28 +37,15 @@ static void on_check(uv_check_t *check) {
 /* ---- changes from outside ----------------------------------------------- */
 
 void rule_set_repeat(struct rule_set *set, const struct alert_key *key) {
-    for (const struct rule *rule = rule_set_next(set, NULL); rule != NULL;
-         rule = rule_set_next(set, rule)) {
-        struct rule_subject subject = {rule->setting->fingerprint,
-                                       rule->setting->name, key->stream,
-                                       key->series};
-        struct rule_series *series = rule_state_find(&set->state, &subject);
+    struct rule_series *series = rule_find_alerting(set, key);
 
-        if (series == NULL && key->series[0] == '\0') {
-            subject.series = "{}"; /* a placeholder */
-            series = rule_state_find(&set->state, &subject);
-        }
-        if (series == NULL || series->rule == NULL) {
-            continue;
-        }
-        if (key->node == 0 && series->loss == LOSS_REPORTED) {
-            rule_readings_notify(set, series, 0, "");
-        } else if (series->phase == RULE_FIRING && series->node == key->node) {
-            series->is_reported = false;
-            series->quota.count = 0;
-            rule_state_touch(&set->state, series);
-            rule_series_tick(set, series, wall_clock_s());
-        }
+    if (series != NULL && key->node == 0) {
+        rule_readings_notify(set, series, 0, "");
+    } else if (series != NULL) {
+        series->is_reported = false;
+        series->quota.count = 0;
+        rule_state_touch(&set->state, series);
+        rule_series_tick(set, series, wall_clock_s());
     }
     rule_state_flush(&set->state);
 }
@@ -216,9 +194,9 @@ void rule_state_note_downtime(struct rule_state *state, int64_t start_s) {
         state->downtime_s =
             state->saved_s == 0
                 ? 0
-                : rule_max(downtime_s,
-                           state->downtime_s -
-                               llabs(state->saved_s - state->listening_s));
+                : i64_max(downtime_s,
+                          state->downtime_s -
+                              llabs(state->saved_s - state->listening_s));
         state->listening_s = start_s;
     }
 }
@@ -268,7 +246,7 @@ bool rule_set_can_lock(const struct rule_set *set, const char *state) {
 void rule_set_configure(struct rule_set *set, const struct settings *settings) {
     /* A rule keeps a series for 30 days, long after it has left its place. */
     set->series_max =
-        2 * (uint64_t)rule_max(settings->max_series, SERIES_USUAL_MAX);
+        2 * (uint64_t)i64_max(settings->max_series, SERIES_USUAL_MAX);
 }
 
 bool rule_set_take_state(struct rule_set *set, const struct settings *settings,
@@ -295,7 +273,7 @@ bool rule_set_take_state(struct rule_set *set, const struct settings *settings,
     set->on_sample = rule_batch_put;
     set->on_phase = rule_series_set_phase;
     hook->rules = settings->rules != NULL ? set : NULL;
-    hook->report_rule = report_rule;
+    hook->report_rule = rule_set_report;
     restore_state(set, STATE_PATH(RULE_STATE_PATH, state));
     return true;
 }
@@ -313,7 +291,7 @@ bool rule_set_open(struct rule_set *set, const struct settings *settings,
             return false;
         }
     }
-    if (!rule_gates_open(set)) {
+    if (!rule_gates_open(set, set->rules.items, set->rules.count)) {
         return false;
     }
     if (settings->rules != NULL || access(path, F_OK) == 0) {
@@ -488,11 +466,11 @@ void rule_set_close(struct rule_set *set) {
     }
     release_state(set);
     rule_state_free(&set->state);
-    for (struct rule *rule = rule_set_next(set, NULL); rule != NULL;
-         rule = rule_set_next(set, rule)) {
-        free(rule->misfit);
+    for (size_t i = 0; i < set->rules.count; i++) {
+        rule_free(&set->rules.items[i]);
     }
-    rule_gates_close(set);
+    time_zone_close(set->zone);
+    set->zone = NULL;
     name_table_free(&set->streams);
     name_table_free(&set->database_streams);
     ARRAY_FREE(&set->databases);

@@ -27,14 +27,6 @@ struct rule_setting;
 struct time_zone;
 struct unset_clock;
 
-static inline int64_t rule_min(int64_t a, int64_t b) {
-    return a < b ? a : b;
-}
-
-static inline int64_t rule_max(int64_t a, int64_t b) {
-    return a > b ? a : b;
-}
-
 /* The tags in the label of a series, without braces; empty if it has none. */
 static inline struct qres_cell device_key_of_label(const char *label) {
     const struct qres_cell device = qres_cell_of(incident_find_device(label));

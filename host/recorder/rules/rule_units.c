@@ -55,15 +55,6 @@ static void visit_alerts(struct unit_review *review, alert_visitor *visit) {
                       visit, review);
 }
 
-static bool checks_series(struct rule_set *set, const struct rule *rule,
-                          const char *stream, const char *label) {
-    const struct rule_subject subject = {rule->setting->fingerprint,
-                                         rule->setting->name, stream, label};
-    const struct rule_series *series = rule_state_find(&set->state, &subject);
-
-    return series != NULL && series->rule != NULL;
-}
-
 /* ---- raising ------------------------------------------------------------ */
 
 /* Returns whether the pair of rule and entity is new, and within the limit. */
@@ -92,8 +83,8 @@ static void report_change(struct rule_set *set, struct rule_series *series,
     const struct rule_setting *setting = series->rule->setting;
     struct rule *rule =
         series->rule->first != NULL ? series->rule->first : series->rule;
-    bool follows =
-        checks_series(set, series->rule, entity->table->stream, old.series);
+    bool follows = rule_find_series(set, series->rule, entity->table->stream,
+                                    old.series) != NULL;
     struct display_name before;
     struct display_name after;
     char stream[STREAM_NAME_SIZE];
@@ -200,9 +191,11 @@ static bool has_next_rule(const struct unit_review *review,
         const struct rule *other = &set->rules.items[i];
 
         if (other->setting->comparison == review->rule->setting->comparison &&
-            checks_series(set, other, stream, cause->label) &&
-            !rule_names_stream(set, other, cause->stream)) {
-            return !checks_series(set, review->rule, stream, cause->label);
+            rule_find_series(set, other, stream, cause->label) != NULL &&
+            !rule_setting_names_stream(other->setting, set->directory,
+                                       cause->stream)) {
+            return rule_find_series(set, review->rule, stream, cause->label) ==
+                   NULL;
         }
     }
     return false;

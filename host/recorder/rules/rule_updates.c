@@ -16,26 +16,20 @@
 
 /* The rule's series with the same name, or its field of the same device. */
 static struct rule_series *find_sibling(struct rule_set *set,
-                                        const struct rule_setting *setting,
+                                        const struct rule *rule,
                                         struct rule_subject subject) {
-    subject.fingerprint = setting->fingerprint;
-    subject.rule = setting->name;
-    if (subject.series[0] == '{' || subject.series[0] == '\0') {
-        const char *field = series_selector_field(
-            &setting->selector, set->directory, subject.stream);
+    const char *label = subject.series;
+    const char *field;
 
-        return field == NULL
-                   ? NULL
-                   : rule_state_find(
-                         &set->state,
-                         &(struct rule_subject){
-                             subject.fingerprint, subject.rule, subject.stream,
-                             STATE_PATH("%s%s", field,
-                                        strcmp(subject.series, "{}") != 0
-                                            ? subject.series
-                                            : "")});
+    if (label[0] != '{' && label[0] != '\0') {
+        return rule_find_series(set, rule, subject.stream, label);
     }
-    return rule_state_find(&set->state, &subject);
+    field = series_selector_field(&rule->setting->selector, set->directory,
+                                  subject.stream);
+    label = strcmp(label, "{}") != 0 ? label : "";
+    return field != NULL ? rule_find_series(set, rule, subject.stream,
+                                            STATE_PATH("%s%s", field, label))
+                         : NULL;
 }
 
 void rule_update_end(struct rule_set *set, const struct rule_series *series,
@@ -45,12 +39,13 @@ void rule_update_end(struct rule_set *set, const struct rule_series *series,
     for (size_t i = 0; i < set->rules.count && report->heading == NULL; i++) {
         const struct rule_setting *setting = set->rules.items[i].setting;
         struct rule_series *other =
-            setting->is_no_data ? NULL : find_sibling(set, setting, subject);
+            setting->is_no_data
+                ? NULL
+                : find_sibling(set, &set->rules.items[i], subject);
         struct rule_words words;
         enum rule_fit fit;
 
-        if (other == NULL || other->rule == NULL ||
-            other->phase != RULE_FIRING) {
+        if (other == NULL || other->phase != RULE_FIRING) {
             continue;
         }
         /* That rule may not have seen the row yet. */
@@ -108,27 +103,6 @@ bool rule_is_much_worse(const struct rule_series *series, double value,
            fabs(told - limit) + fmax(room, fabs(limit) / 4);
 }
 
-static void send_update(struct rule_set *set, struct rule_series *series) {
-    const struct alert_key key = rule_series_key(set, series);
-    struct rule_report report;
-
-    if (rule_set_report(set, &key, &report)) {
-        report.heading = TITLE_MUCH_WORSE;
-        rule_text_copy(report.statement, report.headline,
-                       sizeof report.headline);
-        if (!series->is_worst_partial) {
-            (void)snprintf(report.remark, sizeof report.remark,
-                           " (worst value %s)", report.worst);
-        }
-        rule_series_send(set, series,
-                         (struct hook_event){.kind = "firing",
-                                             .key = key,
-                                             .is_repeat = true,
-                                             .reach = EVENT_TALLY,
-                                             .report = &report});
-    }
-}
-
 void rule_update_value(struct rule_set *set, struct rule_series *series,
                        double value) {
     if (series->told_count == 0) { /* an earlier run has sent `firing` */
@@ -145,6 +119,6 @@ void rule_update_value(struct rule_set *set, struct rule_series *series,
         !hook_is_silenced(set->hook, rule_series_key(set, series))) {
         series->told_count++;
         series->told = value;
-        send_update(set, series);
+        rule_series_repeat(set, series, EVENT_TALLY, true);
     }
 }

@@ -13,7 +13,7 @@
 static bool must_wait(struct rule_set *set, struct rule_series *series,
                       const struct rule_row *row, int64_t now_s) {
     const struct rule_series *partner = rule_partner_find(set, series);
-    int64_t time_s = rule_min(row->time_ms / 1000, row->now_s);
+    int64_t time_s = i64_min(row->time_ms / 1000, row->now_s);
 
     if (set->has_input_ended || now_s < row->now_s - BACKLOG_WAIT_S) {
         return false;
@@ -26,7 +26,7 @@ static bool must_wait(struct rule_set *set, struct rule_series *series,
            (now_s - time_s - GATE_SLACK_S <
                 rule_partner_delay_s(set, partner, now_s) ||
             now_s - row->now_s - GATE_SLACK_S <
-                rule_min(row->now_s - time_s, BACKLOG_WAIT_S));
+                i64_min(row->now_s - time_s, BACKLOG_WAIT_S));
 }
 
 bool rule_sample_matters(const struct rule_series *series,

@@ -157,21 +157,15 @@ void rule_watch_end(struct hook *hook, const char *cause, const char *words,
 
 void rule_note_review(struct rule_set *set, const struct rule *rule,
                       bool has_finished) {
-    const char *name = rule->setting->name;
-    const char *cause = STATE_PATH(PREFIX "%s:late-rows", name);
-    char quotation[QUOTATION_SIZE];
-    char title[TITLE_SIZE];
+    const char *cause = STATE_PATH(PREFIX "%s:late-rows", rule->setting->name);
 
     if (has_finished) {
         rule_watch_end(set->hook, cause, "checks late rows again", "");
-        return;
+    } else {
+        rule_watch_raise(set->hook, rule, cause, "cannot check late rows",
+                         "the process that reads them keeps failing; see the "
+                         "log, and check the free memory");
     }
-    unprotected_raise(
-        set->hook, cause,
-        word_title(qres_cell_of(name), "cannot check late rows", title),
-        "%scannot check late rows, because the process that reads them keeps "
-        "failing; see the log, and check the free memory",
-        quote_rule(rule, quotation));
 }
 
 /* Ends the alert of an edited rule, and recalls the series of any other. */
@@ -464,19 +458,15 @@ bool rule_watch_vet(const struct settings *settings, const char *state,
 static void review_misfit(struct rule_set *set, struct rule *rule,
                           int64_t run_s) {
     struct rule_misfit *misfit = rule->misfit;
-    const struct rule_subject subject = {rule->setting->fingerprint,
-                                         rule->setting->name, misfit->stream,
-                                         misfit->label};
-    const char *cause = STATE_PATH(PREFIX "%s:%s:%s", subject.rule,
-                                   subject.stream, subject.series);
-    const char *series = cause + strlen(PREFIX) + strlen(subject.rule) + 1;
-    struct rule_series *known = rule_state_find(&set->state, &subject);
+    const char *series = STATE_PATH("%s:%s", misfit->stream, misfit->label);
+    const char *cause = STATE_PATH(PREFIX "%s:%s", rule->setting->name, series);
+    struct rule_series *known =
+        rule_find_series(set, rule, misfit->stream, misfit->label);
 
     misfit->noticed_s = misfit->noticed_s < 0 ? run_s : misfit->noticed_s;
     /* Under a threshold, a known series loses its readings instead. */
     if (known != NULL &&
-        (known->rule == NULL ||
-         rule_try_value(set, known, &known->value) != FIT_OTHER_TYPE)) {
+        rule_try_value(set, known, &known->value) != FIT_OTHER_TYPE) {
         rule_watch_end(set->hook, cause, "checks a further series",
                        STATE_PATH(": %s no longer sends %s", series,
                                   rule->setting->comparison->is_for_states
@@ -554,7 +544,7 @@ static void review_rule(struct rule_set *set, struct rule *rule,
                            ": it receives values that it can check");
         }
     } else if (lacks_room || run_s - rule->sound_s >= STREAM_WAIT_S ||
-               run_s - rule_max(rule->sound_s, rule->streamless_s) >=
+               run_s - i64_max(rule->sound_s, rule->streamless_s) >=
                    ROWS_WAIT_S) {
         raise_problem(set->hook, rule, cause,
                       lacks_room || problem == rule->unpaired, problem);

@@ -58,15 +58,14 @@ static void add_report(struct silence_pass *pass,
     const struct entity_status entity = hook_find_entity(pass->hook, lack->key);
     struct sent_report report = {
         *lack, device_identify(lack->key.stream, lack->key.series),
-        rule_max(lack->since_s, lack->seen_s) +
-            rule_max(lack->gap_s, TOGETHER_S),
+        i64_max(lack->since_s, lack->seen_s) + i64_max(lack->gap_s, TOGETHER_S),
         notify_route_audience(
             pass->site.queue,
             alert_list_find(&pass->hook->alerts.list, &lack->key))};
 
-    report.until_s = rule_min(report.until_s, lack->sent_s);
+    report.until_s = i64_min(report.until_s, lack->sent_s);
     if (entity.state != ENTITY_AVAILABLE) { /* it can be marked hours later */
-        report.until_s = rule_max(report.until_s, entity.since_s + TOGETHER_S);
+        report.until_s = i64_max(report.until_s, entity.since_s + TOGETHER_S);
     }
     /* A full queue forgets delivered entries, which must not be sent again. */
     if (report.targets == 0 && !hook_is_silenced(pass->hook, lack->key)) {

@@ -141,8 +141,7 @@ static struct other_devices find_others(const struct outage_check *check,
             is_new = !overlaps(others.items[k], each);
         }
         if (is_new && !reporter_is_resting(&check->list, each)) {
-            others.items[rule_min((int64_t)others.count++, OTHERS_NAMED)] =
-                each;
+            others.items[i64_min((int64_t)others.count++, OTHERS_NAMED)] = each;
         }
     }
     return others;

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "recorder_source_private.h"
+#include "rule_set.h"
 #include "state_file.h"
 #include "utf8.h"
 #include "wall_clock.h"
@@ -47,12 +48,16 @@ int64_t entity_late_s(const struct entity *entity) {
 /* NULL unless it is active. */
 static const struct alert *find_alert(const struct availability *all,
                                       struct alert_key key) {
-    return alert_list_find(&all->set->config.hook->alerts.list, &key);
+    return alert_list_find(&all->hook->alerts.list, &key);
 }
 
-static enum outage_role find_role(const struct availability *all,
-                                  const struct alert *alert) {
-    return incident_role(&all->set->config.hook->alerts.list, alert);
+/* Whether that alert is active, and has this role. */
+static bool has_role(const struct availability *all, struct alert_key key,
+                     enum outage_role role) {
+    const struct alert *alert = find_alert(all, key);
+
+    return alert != NULL &&
+           incident_role(&all->hook->alerts.list, alert) == role;
 }
 
 static void init_entity(struct availability *all, struct entity *entity,
@@ -61,14 +66,12 @@ static void init_entity(struct availability *all, struct entity *entity,
     const char *device = incident_find_device(label);
     const struct qres_cell field = {(const uint8_t *)label,
                                     (size_t)(device - label)};
-    struct qres_cell key = qres_cell_after(qres_cell_of(device), *device != 0);
     const struct alert *alert = find_alert(all, entity_key(entity));
-    struct series_overrides set;
+    const struct series_overrides set =
+        series_options_find(all->set->settings, config->state, config->name,
+                            field, device_key_of_label(label))
+            .overrides;
 
-    key.size -= key.size != 0;
-    set = series_options_find(all->set->settings, config->state, config->name,
-                              field, key)
-              .overrides;
     entity->wait_s = set.has_hold ? (int64_t)set.hold_s : WAIT_S;
     entity->is_exempt = set.is_exempt || entity->wait_s == 0;
     if (alert != NULL && entity->is_exempt) {
@@ -175,8 +178,7 @@ static void append_value(const struct availability *all,
     struct display_name name;
     const char *word;
 
-    display_name_find(&all->set->config.hook->names, key.stream, key.series,
-                      &name);
+    display_name_find(&all->hook->names, key.stream, key.series, &name);
     word = display_name_state(&name, entity->value);
     if (entity->value[0] != '\0') {
         (void)snprintf(strchr(text, '\0'), ALERT_TEXT_SIZE - strlen(text),
@@ -211,10 +213,9 @@ bool availability_word_return(const struct availability *all,
 
 void availability_raise(struct availability *all, struct entity *entity,
                         struct silence_report report) {
-    struct hook *hook = all->set->config.hook;
+    struct hook *hook = all->hook;
     const struct alert_key key = entity_key(entity);
-    const struct alert *alert = find_alert(all, key);
-    bool is_repeat = alert != NULL && find_role(all, alert) == OUTAGE_LEADER;
+    const bool is_repeat = has_role(all, key, OUTAGE_LEADER);
     char text[ALERT_TEXT_SIZE];
 
     (void)snprintf(text, sizeof text, "%s", word_state(entity));
@@ -237,10 +238,10 @@ void availability_raise(struct availability *all, struct entity *entity,
 }
 
 static void end_outage(struct availability *all, struct entity *entity) {
-    struct hook *hook = all->set->config.hook;
+    struct hook *hook = all->hook;
     const struct alert_key key = entity_key(entity);
     const struct alert *alert = find_alert(all, key);
-    bool was_sent = alert != NULL && find_role(all, alert) != OUTAGE_MUTED;
+    bool was_sent = alert != NULL && !has_role(all, key, OUTAGE_MUTED);
     const int64_t now_s = wall_clock_s();
     const int64_t away_s = now_s - entity->failed_s;
 
@@ -276,8 +277,7 @@ static bool needs_value(const struct availability *all,
     const struct alert_key key = entity_key(entity);
     struct display_name name;
 
-    display_name_find(&all->set->config.hook->names, key.stream, key.series,
-                      &name);
+    display_name_find(&all->hook->names, key.stream, key.series, &name);
     return entity->value[0] != '\0' && !entity->can_rest &&
            has_tags_of(key.series, "{domain=sensor}") &&
            (strcmp(name.device_class, "temperature") == 0 ||
@@ -333,8 +333,7 @@ void availability_note(struct availability *all, struct source *source,
         /* This message is about to end an offline alert, but is no recovery. */
         device = entity_key(entity);
         device.series = incident_find_device(label);
-        if (!entity->is_exempt && find_alert(all, device) != NULL &&
-            find_role(all, find_alert(all, device)) == OUTAGE_LEADER) {
+        if (!entity->is_exempt && has_role(all, device, OUTAGE_LEADER)) {
             availability_raise(all, entity,
                                (struct silence_report){UNAVAILABLE_ADVICE,
                                                        now_s,
@@ -439,7 +438,7 @@ static void restore_entity(struct availability *all, char *line) {
     source = source_set_find(all->set, fields[3]);
     if (source == NULL || source->type != &topic_source) {
         alert_store_end(
-            &all->set->config.hook->alerts,
+            &all->hook->alerts,
             (struct alert_key){ALERT_SILENT, fields[3], fields[4], 0},
             wall_clock_s());
     } else if ((entity = claim_entity(all, source, fields[4])) != NULL) {
@@ -495,6 +494,7 @@ void availability_open(struct availability *all, struct source_set *set,
         return;
     }
     all->set = set;
+    all->hook = set->config.hook;
     (void)state_file_read(path, &text, &(struct fault){0});
     for (char *line;
          (line = state_file_line(&text, &at)) != NULL && at <= text.size;) {
@@ -514,7 +514,7 @@ void availability_tick(struct availability *all, int64_t connected_s) {
     if (all->has_changed && !all->is_saving && format_file(all) == QRES_OK) {
         all->has_changed = false;
         all->is_saving = true;
-        (void)uv_queue_work(all->set->config.hook->loop, &all->work, write_file,
+        (void)uv_queue_work(all->hook->loop, &all->work, write_file,
                             on_file_written);
     }
 }

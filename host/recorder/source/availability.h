@@ -45,6 +45,7 @@ int64_t entity_late_s(const struct entity *entity);
 /* Zeroed, it is closed and ignores all messages. */
 struct availability {
     struct source_set *set;
+    struct hook *hook;             /* of that set */
     char *path;                    /* of its file */
     struct name_table ids;         /* STREAM, a tab and FIELD{KEY} */
     ARRAY(struct entity) entities; /* numbered like the ids */
