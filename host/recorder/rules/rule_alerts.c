@@ -644,14 +644,13 @@ static void describe_past(const struct rule_set *set,
     series->ended_ms = found->excursion.end_ms;
     series->worst = found->excursion.worst;
     series->is_worst_partial = false;
-    series->value.is_number = false;
     series->phase = RULE_FIRING;
-    rule_text_copy(found->fired_value, series->value.text, RULE_VALUE_SIZE);
+    series->value = found->fired_value;
     reports[0] = report_phase(set, series);
     describe_alert(set, series, text);
     describe_end(set, series, LATE_WORDS, text);
     series->phase = RULE_OK;
-    rule_text_copy(found->last_value, series->value.text, RULE_VALUE_SIZE);
+    series->value = found->last_value;
     reports[1] = report_phase(set, series);
     reports[1].since_s = found->excursion.end_ms / 1000;
     *series = present;

@@ -76,13 +76,6 @@ static inline int64_t rule_series_end_ms(const struct rule_series *series) {
                : series->last_ms;
 }
 
-/* The hidden rule of a second condition has the even number before its rule. */
-static inline size_t rule_set_number(const struct rule_set *set,
-                                     const struct rule *rule) {
-    return rule->first != NULL ? 2 * (size_t)(rule->first - set->rules.items)
-                               : 2 * (size_t)(rule - set->rules.items) + 1;
-}
-
 /* ==== Gates (rule_gate.c) ================================================= */
 
 /* Adds the hidden rules and the time zone. False after logging an error. */

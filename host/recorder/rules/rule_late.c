@@ -18,7 +18,7 @@
 #define LOOKBACK_S       3600 /* shows the range, and so the error codes */
 #define ATTEMPT_MAX      4
 #define REVIEW_SERIES    500                /* at most, for one child */
-#define OUTPUT_SIZE      ((size_t)16 << 20) /* of one series */
+#define OUTPUT_SIZE      ((size_t)40 << 20) /* of one series */
 #define NUMBER_TEXT_SIZE 24
 
 /* The running child. */
@@ -26,7 +26,6 @@ struct late_review {
     struct rule_set *set;
     struct rule *rule; /* valid only in its generation of the set */
     unsigned generation;
-    char stream[ALERT_TEXT_SIZE];
     enum event_reach reach; /* the widest of this series' events so far */
     bool has_reported;
 };
@@ -349,22 +348,19 @@ static bool is_current(const struct late_review *review) {
     return review->generation == review->set->generation;
 }
 
-static void read_replay_line(struct late_review *review, char *line) {
+static void apply_result(struct late_review *review,
+                         const struct replay_result *found) {
     struct rule_set *set = review->set;
-    struct replay_result found;
-    struct rule_series *series;
+    struct rule_series *series =
+        rule_find_series(set, review->rule, found->stream, found->series);
 
-    if (!rule_result_parse(set, line, &found)) {
-        return;
-    }
-    series = rule_find_series(set, review->rule, review->stream, found.series);
     if (series == NULL || series->late == NULL ||
         series->late->from_ms == LATE_NONE) {
         review->has_reported = false;
         return;
     }
-    if (found.kind < REPLAY_MET) {
-        report_excursion(review, series, &found);
+    if (found->kind < REPLAY_MET) {
+        report_excursion(review, series, found);
         return;
     }
     /* The last event of a firing series must be `firing`. */
@@ -375,35 +371,26 @@ static void read_replay_line(struct late_review *review, char *line) {
     }
     review->has_reported = false;
     finish_review(set, series,
-                  found.kind == REPLAY_OK ||
-                      (found.kind == REPLAY_MET &&
-                       (found.excursion.start_ms > series->late->to_ms ||
-                        rule_evaluate_open(set, series, &found.excursion))));
+                  found->kind == REPLAY_OK ||
+                      (found->kind == REPLAY_MET &&
+                       (found->excursion.start_ms > series->late->to_ms ||
+                        rule_evaluate_open(set, series, &found->excursion))));
 }
 
 /* Reads whole series, or a stop could leave `recovered` as the last event. */
-static size_t on_replay_lines(void *context, void *output, size_t size) {
-    char *text = output;
-    size_t used = 0;
+static size_t on_replay_output(void *context, void *output, size_t size) {
+    const struct qres_cell all = {output, size};
+    struct replay_result found;
+    size_t end = 0;
 
-    for (char *line = text, *end;
-         (end = memchr(line, '\n', size - (size_t)(line - text))) != NULL;
-         line = end + 1) {
-        if (line[0] - '0' < REPLAY_MET) {
-            continue;
-        }
-        while (text + used < end) {
-            char *own = text + used;
-            char *own_end = memchr(own, '\n', size - used);
-
-            *own_end = '\0';
-            used = (size_t)(own_end + 1 - text);
-            if (is_current(context)) {
-                read_replay_line(context, own);
-            }
-        }
+    for (size_t at = 0; rule_result_take(all, &at, &found);) {
+        end = found.kind >= REPLAY_MET ? at : end;
     }
-    return used;
+    for (size_t at = 0; at < end && is_current(context) &&
+                        rule_result_take(all, &at, &found);) {
+        apply_result(context, &found);
+    }
+    return end;
 }
 
 static void log_failure(const struct rule *rule, const char *reason) {
@@ -614,7 +601,7 @@ static void start_review(struct rule_set *set, struct rule_series *first,
                                             .arguments = request->words,
                                             .ends_with_parent = true,
                                             .output_max = OUTPUT_SIZE,
-                                            .on_output = on_replay_lines,
+                                            .on_output = on_replay_output,
                                             .on_end = on_replay_exit,
                                             .context = review};
 
@@ -622,8 +609,6 @@ static void start_review(struct rule_set *set, struct rule_series *first,
         review->set = set;
         review->rule = first->rule;
         review->generation = set->generation;
-        rule_text_copy(request->words[5], review->stream,
-                       sizeof review->stream);
         result = own_program_start(&set->review, config);
     }
     if (result != 0) {

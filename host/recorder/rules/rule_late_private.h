@@ -58,30 +58,36 @@ enum replay_kind {
     REPLAY_RECOVERED = GATE_OPEN,
     REPLAY_OUTSIDE = GATE_OUTSIDE,
     REPLAY_UNMET = GATE_UNMET,
-    /* One of these is the last line of a series. */
+    /* One of these is the last result of a series. */
     REPLAY_MET,
     REPLAY_OK,
     REPLAY_INCOMPLETE,
-    REPLAY_MATCH /* of a rule; its third and last field is an enum rule_match */
+    REPLAY_MATCH /* of a rule, which has no series here */
 };
 
-/* A line of the child: an excursion that has ended, or a series' state. */
+/*
+ * An excursion that has ended, or the state of a series. The child is the same
+ * program, so it writes this as it is, followed by the two names.
+ */
 struct replay_result {
     enum replay_kind kind;
-    struct rule *rule;
+    enum rule_match match;
+    uint32_t rule_number;
+    uint32_t names_size;             /* with their NULs */
     struct rule_excursion excursion; /* a second series: from its last change */
-    bool meets_limit;                /* the last value does */
+    bool is_second;
+    bool meets_limit; /* the last value does */
     bool has_varied;
     uint8_t column_rows;
-    const char *stream;
+    struct rule_value fired_value;
+    struct rule_value last_value;
+    const char *stream; /* the reader sets these two */
     const char *series;
-    const char *fired_value;
-    const char *last_value;
 };
 
-/* Splits the line. Leaves `rule` NULL if its number is not one of the set. */
-bool rule_result_parse(struct rule_set *set, char *line,
-                       struct replay_result *result);
+/* Reads the result at `*at`, which advances. False if it is incomplete. */
+bool rule_result_take(struct qres_cell output, size_t *at,
+                      struct replay_result *result);
 
 /* ==== Alerts and events (rule_alerts.c) =================================== */
 

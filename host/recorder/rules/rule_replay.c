@@ -5,8 +5,6 @@
  * process, so that ingestion never waits for the archive. Timestamps alone
  * decide here, because all rows have arrived.
  */
-#include <inttypes.h>
-
 #include "behaviour_table.h"
 #include "rule_replay_private.h"
 #include "settings.h"
@@ -245,7 +243,7 @@ char **replay_open(struct replay *replay, char **rules, size_t count_max) {
 
 void replay_close(struct replay *replay) {
     for (size_t i = 0; i < replay->tracks.count; i++) {
-        qres_buffer_free(&replay->tracks.items[i].lines);
+        qres_buffer_free(&replay->tracks.items[i].results);
     }
     ARRAY_FREE(&replay->tracks);
     ARRAY_FREE(&replay->unsorted);
@@ -266,26 +264,65 @@ static int count_column_rows(const struct replay_track *track) {
                : RULE_COLUMN_INTERMITTENT;
 }
 
-/* rule_result_parse() reads it. */
-static void add_line(struct replay *replay, const struct rule_series *series,
-                     enum replay_kind kind, int64_t end_ms) {
+static void put_result(struct replay *replay, const struct rule *rule,
+                       struct replay_result result, struct qres_buffer *out) {
+    const size_t stream_size = strlen(result.stream) + 1;
+    const size_t series_size = strlen(result.series) + 1;
+
+    result.is_second = rule->first != NULL;
+    result.rule_number = (uint32_t)((result.is_second ? rule->first : rule) -
+                                    replay->set.rules.items);
+    result.names_size = (uint32_t)(stream_size + series_size);
+    replay->has_failed |=
+        qres_buffer_put(out, &result, sizeof result) != QRES_OK ||
+        qres_buffer_put(out, result.stream, stream_size) != QRES_OK ||
+        qres_buffer_put(out, result.series, series_size) != QRES_OK;
+}
+
+bool rule_result_take(struct qres_cell output, size_t *at,
+                      struct replay_result *result) {
+    const size_t start = *at + sizeof *result;
+
+    if (start > output.size) {
+        return false;
+    }
+    memcpy(result, output.text + *at, sizeof *result);
+    if (result->names_size > output.size - start) {
+        return false;
+    }
+    result->stream = (const char *)output.text + start;
+    result->series = strchr(result->stream, '\0') + 1;
+    *at = start + result->names_size;
+    return true;
+}
+
+static void add_result(struct replay *replay, const struct rule_series *series,
+                       enum replay_kind kind, int64_t end_ms) {
     const struct rule_subject subject =
         rule_state_subject(&replay->set.state, series);
     struct replay_track *track = find_track(replay, series);
-    char texts[3][RULE_VALUE_SIZE];
+    const int64_t start_ms =
+        series->rule->first != NULL ? series->gate->level_ms : series->since_ms;
+    const struct replay_result result = {
+        kind,
+        .excursion = {start_ms, end_ms, series->worst},
+        .meets_limit = track->meets_limit,
+        .has_varied = series->has_varied,
+        .column_rows = (uint8_t)count_column_rows(track),
+        .fired_value = track->fired_value,
+        .last_value = series->value,
+        .stream = subject.stream,
+        .series = subject.series};
 
-    replay->has_failed |=
-        state_file_print(
-            &track->lines,
-            "%d\t%zu\t%" PRId64 "\t%" PRId64 "\t%d\t%d\t%s\t%s\t%s\t%s\t%s\n",
-            (int)kind, rule_set_number(&replay->set, series->rule),
-            series->rule->first != NULL ? series->gate->level_ms
-                                        : series->since_ms,
-            end_ms, track->meets_limit + 2 * series->has_varied,
-            count_column_rows(track), rule_number_text(series->worst, texts[0]),
-            subject.stream, subject.series,
-            rule_value_text(&track->fired_value, texts[1]),
-            rule_value_text(&series->value, texts[2])) != QRES_OK;
+    put_result(replay, series->rule, result, &track->results);
+}
+
+static void print_results(const struct replay *replay,
+                          struct qres_buffer *results) {
+    if (!replay->has_failed) {
+        (void)fwrite(results->data, 1, results->size, stdout);
+    }
+    qres_buffer_free(results);
 }
 
 /* Prints the excursions of a series, and then its state. */
@@ -295,14 +332,11 @@ static void print_series(struct replay *replay, struct rule_series *series,
     enum replay_kind kind = series->phase != RULE_OK ? REPLAY_MET : REPLAY_OK;
 
     if (!is_complete) {
-        track->lines.size = 0;
+        track->results.size = 0;
         kind = REPLAY_INCOMPLETE;
     }
-    add_line(replay, series, kind, series->last_ms);
-    if (!replay->has_failed) {
-        (void)fwrite(track->lines.data, 1, track->lines.size, stdout);
-    }
-    qres_buffer_free(&track->lines);
+    add_result(replay, series, kind, series->last_ms);
+    print_results(replay, &track->results);
 }
 
 /* ---- the start ---------------------------------------------------------- */
@@ -336,8 +370,12 @@ int rule_scan_print(char **words) {
     }
     for (const struct rule *rule = rule_set_next(set, NULL); rule != NULL;
          rule = rule_set_next(set, rule)) {
-        (void)printf("%d\t%zu\t%d\n", REPLAY_MATCH, rule_set_number(set, rule),
-                     (int)rule->match);
+        const struct replay_result result = {REPLAY_MATCH, rule->match,
+                                             .stream = "", .series = ""};
+        struct qres_buffer out = {0};
+
+        put_result(&replay, rule, result, &out);
+        print_results(&replay, &out);
     }
     replay_close(&replay);
     return replay.has_failed || fflush(stdout) != 0;
@@ -375,7 +413,7 @@ static void add_tracks(struct replay *replay, char **words) {
 int rule_replay_print(char **words) {
     struct replay replay = {
         .set = {.directory = words[0], .on_sample = replay_put_sample},
-        .on_excursion = add_line,
+        .on_excursion = add_result,
         .has_all_tracks = true};
     int64_t now_s = 0;
     int64_t *const times_s[] = {&replay.from_s, &replay.end_s, &now_s};

@@ -16,7 +16,7 @@ struct replay_track {
     uint32_t sample_count;
     uint32_t table_rows; /* of its stream */
     struct rule_value fired_value;
-    struct qres_buffer lines;
+    struct qres_buffer results;
 };
 
 struct replay {

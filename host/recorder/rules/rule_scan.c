@@ -2,7 +2,7 @@
  * rule_scan.c: starts the rules from the newest stored values.
  *
  * Module: recorder/rules. Spec: spec/alerts.md 7.5. A child process reads the
- * rows (rule_replay.c). It prints a line for each series and for each rule.
+ * rows (rule_replay.c). It prints a result for each series and for each rule.
  */
 #include <signal.h>
 
@@ -13,60 +13,6 @@
 #include "wall_clock.h"
 
 #define OUTPUT_SIZE 65536
-
-enum result_field {
-    RESULT_KIND,
-    RESULT_RULE,
-    RESULT_START,
-    RESULT_END,
-    RESULT_FLAGS, /* 1: the last value meets the limit; 2: has_varied */
-    RESULT_COLUMN_ROWS,
-    RESULT_WORST, /* the fields before it are integers */
-    RESULT_STREAM,
-    RESULT_SERIES,
-    RESULT_FIRED_VALUE,
-    RESULT_LAST_VALUE,
-    RESULT_FIELD_COUNT
-};
-
-/* ---- the child's lines -------------------------------------------------- */
-
-static struct rule *find_rule(struct rule_set *set, int64_t number) {
-    if (number < 0 || (uint64_t)number / 2 >= set->rules.count) {
-        return NULL;
-    }
-    return number % 2 == 0 ? set->rules.items[number / 2].second
-                           : &set->rules.items[number / 2];
-}
-
-bool rule_result_parse(struct rule_set *set, char *line,
-                       struct replay_result *result) {
-    const bool is_match = line[0] - '0' == REPLAY_MATCH;
-    const size_t count = is_match ? RESULT_END : RESULT_WORST;
-    char *fields[RESULT_FIELD_COUNT] = {0};
-    int64_t numbers[RESULT_WORST] = {0};
-    bool is_valid =
-        alert_split(line, fields, is_match ? count : RESULT_FIELD_COUNT);
-
-    for (size_t i = 0; is_valid && i < count; i++) {
-        is_valid = scalar_parse_integer(fields[i], -1000 * ALERT_TIME_MAX_S,
-                                        1000 * ALERT_TIME_MAX_S, &numbers[i]);
-    }
-    *result = (struct replay_result){
-        (enum replay_kind)numbers[RESULT_KIND],
-        find_rule(set, numbers[RESULT_RULE]),
-        {numbers[RESULT_START], numbers[RESULT_END], 0},
-        .meets_limit = (numbers[RESULT_FLAGS] & 1) != 0,
-        .has_varied = (numbers[RESULT_FLAGS] & 2) != 0,
-        .column_rows = (uint8_t)numbers[RESULT_COLUMN_ROWS],
-        .stream = fields[RESULT_STREAM],
-        .series = fields[RESULT_SERIES],
-        .fired_value = fields[RESULT_FIRED_VALUE],
-        .last_value = fields[RESULT_LAST_VALUE]};
-    return is_valid &&
-           (is_match || scalar_read_real(qres_cell_of(fields[RESULT_WORST]),
-                                         &result->excursion.worst));
-}
 
 /* ---- stored values ------------------------------------------------------ */
 
@@ -113,55 +59,47 @@ static void restore_value(struct rule_set *set, struct rule_series *series,
     }
 }
 
-static void read_scan_line(struct rule_set *set, char *line) {
-    struct replay_result found;
-    struct series_value value;
-    struct rule_row row = {.now_s = wall_clock_s(), .is_retained = true};
+static void apply_result(struct rule_set *set,
+                         const struct replay_result *found) {
+    struct rule *first = &set->rules.items[found->rule_number];
+    struct rule *rule = found->is_second ? first->second : first;
+    const struct series_value value = rule_value_view(&found->last_value);
+    const struct rule_row row = {found->stream, found->excursion.end_ms,
+                                 wall_clock_s(), .is_retained = true};
     struct rule_sample sample = {.row = &row, .value = &value};
     struct rule_series *series;
 
-    if (!rule_result_parse(set, line, &found) || found.rule == NULL ||
-        (found.rule->first != NULL ? found.rule->first : found.rule)
-            ->is_scanned) {
+    if (first->is_scanned) {
         return;
     }
-    if (found.kind == REPLAY_MATCH) {
-        rule_note_match(found.rule, (enum rule_match)found.excursion.start_ms);
+    rule_note_match(rule, found->match);
+    if (found->kind == REPLAY_MATCH || is_outdated(set, found, row.now_s)) {
         return;
     }
-    if (is_outdated(set, &found, row.now_s)) {
-        return;
-    }
-    value = value_of_text(qres_cell_of(found.last_value));
-    row.stream = found.stream;
-    row.time_ms = found.excursion.end_ms;
     (void)rule_compare_sample(
-        &(struct rule){.setting = found.rule->setting, .match = MATCH_VALUE},
+        &(struct rule){.setting = rule->setting, .match = MATCH_VALUE},
         &sample);
-    sample.meets_limit = found.meets_limit; /* its text may be truncated */
-    sample.meets_clear |= found.meets_limit;
-    series = rule_admit_series(set, found.rule, &sample, qres_cell_of(""),
-                               found.series);
+    sample.meets_limit = found->meets_limit; /* its text may be truncated */
+    sample.meets_clear |= found->meets_limit;
+    series =
+        rule_admit_series(set, rule, &sample, qres_cell_of(""), found->series);
     if (series != NULL) {
         series->column_rows =
-            (uint8_t)i64_max(series->column_rows, found.column_rows);
-        series->has_varied |= found.has_varied;
-        restore_value(set, series, &found, sample);
+            (uint8_t)i64_max(series->column_rows, found->column_rows);
+        series->has_varied |= found->has_varied;
+        restore_value(set, series, found, sample);
     }
 }
 
-static size_t on_scan_lines(void *context, void *output, size_t size) {
-    const struct rule_set *set = context;
-    char *text = output;
+static size_t on_scan_output(void *context, void *output, size_t size) {
+    struct rule_set *set = context;
+    struct replay_result found;
     size_t used = 0;
 
-    if (set->scan_generation != set->generation) {
-        return size;
-    }
-    for (char *end; (end = memchr(text + used, '\n', size - used)) != NULL;
-         used = (size_t)(end + 1 - text)) {
-        *end = '\0';
-        read_scan_line(context, text + used);
+    while (rule_result_take((struct qres_cell){output, size}, &used, &found)) {
+        if (set->scan_generation == set->generation) {
+            apply_result(set, &found);
+        }
     }
     return used;
 }
@@ -214,7 +152,7 @@ static void start_scan_child(struct rule_set *set,
                                         .priority = UV_PRIORITY_BELOW_NORMAL,
                                         .ends_with_parent = true,
                                         .output_max = OUTPUT_SIZE,
-                                        .on_output = on_scan_lines,
+                                        .on_output = on_scan_output,
                                         .on_end = on_scan_exit,
                                         .context = set};
     int result = UV_ENOMEM;
