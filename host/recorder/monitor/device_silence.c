@@ -221,39 +221,30 @@ void device_silence_check(struct device_silence *silence, int64_t now_s) {
     }
 }
 
-static uint32_t find_shortest_quiet_s(const struct device_silence *silence) {
-    uint32_t least_s = UINT32_MAX;
-
-    for (size_t i = 0; least_s != 0 && i < silence->entries.count; i++) {
-        uint32_t quiet_s = silence->entries.items[i].watch.outlook.quiet_s;
-
-        least_s = quiet_s < least_s ? quiet_s : least_s;
-    }
-    return least_s;
-}
-
 /* No single door is ever due, so only their stream can reveal a dead hub. */
 static struct device_outlook
 combine_outlooks(const struct device_silence *silence) {
-    struct device_outlook all = {.quiet_s = find_shortest_quiet_s(silence),
+    struct device_outlook all = {.quiet_s = UINT32_MAX,
                                  .is_irregular = silence->is_mixed};
+    bool has_watched = !silence->is_mixed;
     uint32_t gap_s = DAILY_GAP_S;
     size_t daily_count = 0;
 
-    for (size_t i = 0; silence->is_mixed && i < silence->entries.count; i++) {
+    for (size_t i = 0;
+         (!has_watched || all.quiet_s != 0) && i < silence->entries.count;
+         i++) {
         const struct device_outlook *each =
             &silence->entries.items[i].watch.outlook;
 
-        if (device_outlook_is_watched(each) || each->is_entity) {
-            return all;
-        }
+        all.quiet_s = each->quiet_s < all.quiet_s ? each->quiet_s : all.quiet_s;
+        has_watched |= device_outlook_is_watched(each) || each->is_entity;
         if (each->follows_use && each->is_mature &&
             each->gap_s <= DAILY_GAP_S) {
             gap_s = each->gap_s < gap_s ? each->gap_s : gap_s;
             daily_count++;
         }
     }
-    if (daily_count > 1) {
+    if (daily_count > 1 && !has_watched) {
         all.follows_use = true;
         all.gap_s = gap_s;
         all.hold_s = gap_s > SILENCE_DAY_S / 2 ? 2 * gap_s : SILENCE_DAY_S;

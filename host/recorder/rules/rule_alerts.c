@@ -9,7 +9,6 @@
 #include "analysis_hourly.h"
 #include "device_message.h"
 #include "notification.h"
-#include "rule_gate_private.h"
 #include "rule_late_private.h"
 #include "settings.h"
 #include "utf8.h"
@@ -55,7 +54,6 @@ struct series_value rule_value_view(const struct rule_value *kept) {
 const char *rule_value_text(const struct rule_value *kept,
                             char out[RULE_VALUE_SIZE]) {
     const struct series_value *value = &kept->number;
-    char text[SERIES_LABEL_SIZE] = "";
 
     if (!kept->is_number) {
         return kept->text;
@@ -64,14 +62,14 @@ const char *rule_value_text(const struct rule_value *kept,
         return value->integer != 0 ? "true" : "false";
     }
     if (value->type == SERIES_FLOAT) {
-        text[scalar_put_real(value->real, 15, text)] = '\0';
-    } else if (value->type == SERIES_UNSIGNED) {
-        (void)snprintf(text, sizeof text, "%" PRIu64, value->natural);
-    } else if (value->type == SERIES_INTEGER) {
-        (void)snprintf(text, sizeof text, "%" PRId64, value->integer);
+        return rule_number_text(value->real, out);
     }
-    rule_text_copy(text, out, RULE_VALUE_SIZE);
-    return out;
+    if (value->type == SERIES_UNSIGNED) {
+        (void)snprintf(out, RULE_VALUE_SIZE, "%" PRIu64, value->natural);
+    } else {
+        (void)snprintf(out, RULE_VALUE_SIZE, "%" PRId64, value->integer);
+    }
+    return value->type != SERIES_NULL ? out : "";
 }
 
 double rule_value_number(const struct rule_value *kept) {

@@ -4,7 +4,6 @@
  * Module: recorder/rules. Spec: spec/alerts.md 7.4. Such a rule cannot fire,
  * which must not be mistaken for good news. recorder/silence has it reported.
  */
-#include "behaviour_table.h"
 #include "rule_gate_private.h"
 #include "settings.h"
 #include "target_names.h"

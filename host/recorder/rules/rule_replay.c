@@ -5,7 +5,6 @@
  * process, so that ingestion never waits for the archive. Timestamps alone
  * decide here, because all rows have arrived.
  */
-#include "behaviour_table.h"
 #include "rule_replay_private.h"
 #include "settings.h"
 #include "wall_clock.h"
@@ -119,19 +118,16 @@ void replay_put_sample(struct rule_set *set, struct rule_series *series,
  * The rows of a table are in the order of their arrival within each day, and
  * have to be merged with the series that has no tags.
  */
-static void put_row(struct replay *replay, const struct series_row *row) {
+static void put_row(void *context, const struct series_row *row,
+                    bool is_table) {
+    struct replay *replay = context;
     const struct rule_row origin = {.stream = replay->request.stream,
                                     .time_ms = row->time_ns / 1000000,
                                     .has_own_time = true};
 
-    replay->is_in_order = replay->table_rows == 0 || row->key.size != 0;
+    replay->is_in_order =
+        !is_table && (replay->table_rows == 0 || row->key.size != 0);
     rule_set_put_series(&replay->set, &origin, row);
-}
-
-static void on_series_row(void *context, const struct series_row *row,
-                          bool is_table) {
-    (void)is_table;
-    put_row(context, row);
 }
 
 static void on_stored_row(void *context, const struct series_row *row,
@@ -143,11 +139,11 @@ static void on_stored_row(void *context, const struct series_row *row,
         struct recent_rows request = replay->request;
 
         request.skips_tables = replay->has_read_series = true;
-        request.put = on_series_row;
+        request.put = put_row;
         recent_rows_visit(&request);
     }
     if (is_table || !replay->has_read_series) {
-        put_row(replay, row);
+        put_row(replay, row, is_table);
     }
     if (is_table && replay->unsorted.count > replay->unsorted_max) {
         apply_unsorted(

@@ -6,7 +6,6 @@
  */
 #include <signal.h>
 
-#include "behaviour_table.h"
 #include "own_program.h"
 #include "rule_late_private.h"
 #include "settings.h"

@@ -5,7 +5,6 @@
  * next one, so either a later row or the clock completes a duration. How far
  * the clock may count depends on the sender's delay, and on wrong clocks.
  */
-#include "rule_gate_private.h"
 #include "rule_late_private.h"
 #include "settings.h"
 #include "wall_clock.h"

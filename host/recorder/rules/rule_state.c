@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "base_collections.h"
-#include "rule_gate_private.h"
 #include "rule_late_private.h"
 #include "settings.h"
 #include "state_file.h"

@@ -8,7 +8,6 @@
 
 #include <stdio.h>
 
-#include "rule_set.h"
 #include "state_file.h"
 
 /* Only the text names the alert, whose later events must not overtake it. */

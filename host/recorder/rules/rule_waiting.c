@@ -109,20 +109,20 @@ static void make_room(struct rule_set *set, struct rule_series *series) {
 
 bool rule_waiting_put(struct rule_set *set, struct rule_series *series,
                       const struct rule_sample *sample) {
-    struct kept_sample added = {.sample = *sample, .row = *sample->row};
+    struct kept_sample added = {0};
     struct rule_gate *gate = series->gate;
     size_t count;
 
     if (series->rule->second == NULL) {
         return false;
     }
-    rule_waiting_release(set, series, added.row.now_s);
+    rule_waiting_release(set, series, sample->row->now_s);
     if (gate->waiting.count == 0 &&
         (!rule_sample_matters(series, sample) ||
-         !must_wait(set, series, &added.row, added.row.now_s))) {
+         !must_wait(set, series, sample->row, sample->row->now_s))) {
         return false;
     }
-    rule_value_keep(&added.value, sample->value);
+    rule_kept_fill(&added, sample);
     if (ARRAY_PUSH(&gate->waiting, added) != QRES_OK) {
         return false;
     }
