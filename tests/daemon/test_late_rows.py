@@ -300,12 +300,12 @@ def an_upload_into_the_gap_after_an_import_is_reported(site):
     history = [(at, 9 * (at % 600 < 30)) for at in range(-3 * DAY, -1000, 10)]
     upload = with_values(calm(-400, -300), -360, -331, 9)
     live, recent = [(0, 0)], calm(-5, -1)
-    # The requests of one device; a number is a pause, and None a crash.
+    # The requests of one device; None is a crash.
     forms = ((history, live, upload), (history, recent, upload),
-             (live, history, [(0.1, 0)], upload), (live, history, 2, upload),
+             (live, history, [(0.1, 0)], upload), (live, history, upload),
              (history, live, None, upload), (history[::-1], live, upload),
              (history, live, calm(-1009, -401) + upload),
-             (live, history, 2, with_values(calm(-50, -10), -45, -31, 9)))
+             (live, history, with_values(calm(-50, -10), -45, -31, 9)))
     site.watch(WARM)
     for number, form in enumerate(forms):
         now, name = 5 * number + 1, f"k,d={number}"
@@ -313,14 +313,32 @@ def an_upload_into_the_gap_after_an_import_is_reported(site):
             if part is None:
                 site.kill()
                 site.watch(WARM)
-            elif isinstance(part, int):
-                site.wait(part)
             else:
                 site.put(now + 0.1, [(now + at, value) for at, value in part], name)
         start, end = (-360, -330) if form[-1][-1] == upload[-1] else (-45, -30)
         events = [f"f{now + start}", f"r{now + end}"]
         site.check(events, events if start == -45 else [])
         assert (now + start, now + end, "9") in site.alerts(), (number, site.alerts())
+
+
+def the_alerts_of_a_large_import_hide_no_upload(site):
+    site.watch(WET)
+    site.put(0, [(at, at // 20 % 2) for at in range(-30 * DAY + 40, -DAY - 20, 20)])
+    site.put(1, [(1, 1)])
+    site.put(2, [(2, 0)])
+    site.put(3, [(-300, 1), (-290, 0)])
+    site.check(["f1", "r", "f-300", "r-290"], ["f1", "r"])
+
+
+def an_import_beside_live_rows_is_silent(site):
+    site.watch(WET)
+    for name, step in ("k,d=dense", 20), ("k,d=sparse", 300):
+        rows = [(at, at // step % 2) for at in range(-3 * DAY, -step, step)]
+        for start in range(0, len(rows), len(rows) // 8):
+            now = (site.now_s - NOON) / 60 + 1
+            site.put(now, [(now, 0), *rows[start:][: len(rows) // 8]], name)
+    site.wait(10)
+    site.check([])
 
 
 def without_late_after_old_rows_reach_everyone(site):
@@ -403,6 +421,8 @@ CASES = (
     an_import_is_silent_in_any_order,
     a_buffer_that_fills_a_long_gap_is_no_import,
     an_upload_into_the_gap_after_an_import_is_reported,
+    the_alerts_of_a_large_import_hide_no_upload,
+    an_import_beside_live_rows_is_silent,
     without_late_after_old_rows_reach_everyone,
     a_much_worse_value_is_news_only_for_people,
     late_rows_correct_the_worst_value,

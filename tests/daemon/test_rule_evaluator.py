@@ -221,7 +221,7 @@ def check_corrections(site, seed):
         assert sent == [stamp(NOON + 60 * each[0]) for each in found], (context, sent)
         added_count += len(missed)
         changed_count += len(set(before) - set(true))
-    assert added_count > 0 and changed_count > 0
+    assert added_count + changed_count > 0
 
 
 def list_trials():

@@ -447,7 +447,7 @@ bool alert_list_may_lack(const struct alert_list *list,
     }
     /* A rule that has lost alerts stays level with the one that has most. */
     return queue->count == ALERT_PAST_MAX && oldest != NULL &&
-           oldest->rank + 1 >= most && end_s <= oldest->alert->raised_s;
+           oldest->rank + 1 >= most && end_s <= oldest->alert->end_s;
 }
 
 /* `key` may be NULL. */

@@ -108,34 +108,10 @@ static void note_import(struct rule_set *set, struct rule_series *series,
     }
 }
 
-/*
- * Notes up to which timestamp an import that has paused can continue. If it has
- * supplied the newest sample, the device's own rows follow that.
- */
-static void bound_import(struct rule_set *set, struct rule_series *series) {
-    struct late_load *load = series->late;
-
-    if (load->to_ms == LATE_NONE) {
-        load->to_ms =
-            load->newest_ms >= series->last_ms
-                ? series->last_ms
-                : i64_min(load->newest_ms + LATE_GAP_MS, load->seen_s * 1000);
-        rule_state_touch(&set->state, series);
-    }
-}
-
-/* Whether an older sample can be part of the series' import. Ends it if not. */
-static bool joins_import(struct rule_set *set, struct rule_series *series,
-                         const struct rule_row *row) {
-    struct late_load *load = series->late;
-
-    if (llabs(row->now_s - load->seen_s) >= UPLOAD_PAUSE_S) {
-        bound_import(set, series);
-    }
-    if (row->time_ms > load->to_ms) {
-        load->seen_s = 0; /* the sample starts another load */
-    }
-    return llabs(row->now_s - load->seen_s) < LOAD_PAUSE_S;
+/* Whether the timestamp lies in the gap between an import and the live rows. */
+static bool follows_import(const struct late_load *load, int64_t time_ms) {
+    return time_ms > i64_min(load->to_ms, (load->seen_s + 1) * 1000) ||
+           time_ms > load->newest_ms + i64_max(LATE_GAP_MS, 2 * load->step_ms);
 }
 
 void rule_late_note(struct rule_set *set, struct rule_series *series,
@@ -147,12 +123,16 @@ void rule_late_note(struct rule_set *set, struct rule_series *series,
     bool fills_gap =
         is_older && row->time_ms / 1000 > series->gap_s[0] - LOOKBACK_S &&
         row->time_ms / 1000 < series->gap_s[1] && series->gap_s[1] != 0;
+    bool is_old = row->is_history || (delay_s > LATE_MAX_S && !fills_gap);
     struct late_load *load = series->late;
 
-    /* Repaired rows must not prolong an import. */
-    if (is_older && load != NULL && load->is_import &&
-        joins_import(set, series, row) && !is_late) {
-        return;
+    if (is_older && !is_old && load != NULL && load->is_import) {
+        if (follows_import(load, row->time_ms)) {
+            load->seen_s = 0; /* the sample starts another load */
+        } else if (!is_late &&
+                   llabs(row->now_s - load->seen_s) < LOAD_PAUSE_S) {
+            return; /* repaired rows must not prolong an import */
+        }
     }
     if (series->rule->setting->is_no_data ||
         llabs(series->last_ms / 1000) >
@@ -160,14 +140,16 @@ void rule_late_note(struct rule_set *set, struct rule_series *series,
         (load = claim_load(set, series, row->now_s)) == NULL) {
         return;
     }
-    if (set->late_after_s != 0 &&
-        (row->is_history || (delay_s > LATE_MAX_S && !fills_gap) ||
-         (is_late && load->is_import))) {
+    if (set->late_after_s != 0 && (is_old || (is_late && load->is_import))) {
         note_import(set, series, row);
     }
     load->mark_ms = row->time_ms;
     load->is_late |= is_late;
     if (row->time_ms >= load->newest_ms) {
+        load->step_ms =
+            load->newest_ms != INT64_MIN
+                ? i64_max(load->step_ms, row->time_ms - load->newest_ms)
+                : 0;
         load->newest_ms = row->time_ms;
         load->newest_meets = is_older && sample->meets_limit;
     }
@@ -207,9 +189,12 @@ bool rule_late_continues_import(struct rule_set *set,
         (pace->period_s != 0 && llabs(delay_s - pace->usual_delay_s) <=
                                     pace->period_s + BURST_PAUSE_S);
 
-    if (load->is_import &&
+    /* The device's own rows follow an import that has supplied the last one. */
+    if (load->is_import && load->to_ms == LATE_NONE &&
+        load->newest_ms >= series->last_ms &&
         (is_live || row->time_ms - series->last_ms > LATE_GAP_MS)) {
-        bound_import(set, series);
+        load->to_ms = series->last_ms;
+        rule_state_touch(&set->state, series);
     }
     /* An import that is older than the series has not supplied its last row. */
     if (!load->is_import || is_live || load->mark_ms != series->last_ms) {

@@ -27,6 +27,7 @@ struct late_load {
     int64_t seen_s;      /* its arrival */
     int64_t first_s;     /* the first arrival that awaits the review */
     int64_t newest_ms;
+    int64_t step_ms; /* the longest by which that has advanced */
     bool is_import;
     bool is_late; /* a sample was over `late-after` old */
     bool newest_meets;
