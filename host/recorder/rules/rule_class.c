@@ -4,19 +4,16 @@
  * Module: recorder/rules. Spec: spec/alerts.md 7.1. Statestream sends a state
  * before its class, and perhaps not again for days, so the last one is held.
  */
-#include <inttypes.h>
-
 #include "rule_gate_private.h"
 #include "settings.h"
 #include "value_math.h"
 
 #define HELD_COUNT_MAX 50000
-#define HELD_ID_SIZE   1024
 #define CLASS_WAIT_S   3 /* before an entity counts as having no class */
 
 enum held_status { HELD_UNSELECTED, HELD_WAITING, HELD_APPLIED };
 
-/* Its ID is FINGERPRINT, STREAM, FIELD and KEY, delimited by line feeds. */
+/* Its ID is a packed subject, with the field as `rule` and the tags as `series`. */
 struct held_value {
     struct rule_row row; /* without its stream */
     struct rule_value value;
@@ -58,43 +55,24 @@ static bool selects_class(const struct rule_setting *setting,
 
 /* ---- held values -------------------------------------------------------- */
 
-static struct qres_cell take_part(const char **rest) {
-    struct qres_cell part = {(const uint8_t *)*rest, strcspn(*rest, "\n")};
-
-    *rest += part.size + 1;
-    return part;
-}
-
-/* Takes the first two parts of an ID. NULL if the rule has been removed. */
-static struct rule_binding *take_binding(struct rule_set *set,
-                                         const char **rest,
-                                         char stream[HELD_ID_SIZE]) {
-    uint64_t fingerprint =
-        strtoull((const char *)take_part(rest).text, NULL, 16);
-    const struct qres_cell name = take_part(rest);
-
-    (void)snprintf(stream, HELD_ID_SIZE, "%.*s", (int)name.size,
-                   (const char *)name.text);
-    return rule_find_binding(set, stream, fingerprint);
-}
-
 /* Applies the value if the rule now selects it for the first time. */
 static void release_value(struct rule_set *set, uint32_t number) {
     struct held_value *held = &set->held.items[number];
-    const char *rest = (const char *)name_table_at(&set->held_ids, number).text;
-    char stream[HELD_ID_SIZE];
-    struct rule_binding *binding = take_binding(set, &rest, stream);
-    const struct series_field field = {take_part(&rest),
+    const struct rule_subject id =
+        rule_subject_unpack(name_table_at(&set->held_ids, number));
+    struct rule_binding *binding =
+        rule_find_binding(set, id.stream, id.fingerprint);
+    const struct series_field field = {qres_cell_of(id.rule),
                                        rule_value_view(&held->value)};
     const struct series_row values = {.time_ns = held->row.time_ms * 1000000,
-                                      .key = qres_cell_of(rest),
+                                      .key = qres_cell_of(id.series),
                                       .fields = &field,
                                       .field_count = 1};
     struct rule_row row = held->row;
-    struct qres_cell device_class;
+    const struct qres_cell device_class =
+        display_names_class(set->names, id.stream, values.key);
 
-    row.stream = stream;
-    device_class = display_names_class(set->names, row.stream, values.key);
+    row.stream = id.stream;
     if (binding == NULL ||
         !selects_class(binding->rule->setting, values.key, device_class)) {
         held->status = HELD_UNSELECTED;
@@ -109,10 +87,9 @@ void rule_class_prune(struct rule_set *set) {
 
     for (uint32_t i = 0; i < set->held_ids.count; i++) {
         const struct qres_cell id = name_table_at(&set->held_ids, i);
-        const char *rest = (const char *)id.text;
-        char stream[HELD_ID_SIZE];
+        const struct rule_subject held = rule_subject_unpack(id);
 
-        if (take_binding(set, &rest, stream) != NULL &&
+        if (rule_find_binding(set, held.stream, held.fingerprint) != NULL &&
             name_table_add(&kept, id) != NAME_NONE) {
             set->held.items[kept.count - 1] = set->held.items[i];
         }
@@ -127,10 +104,10 @@ static uint32_t claim_value(struct rule_set *set,
                             const struct rule_binding *binding,
                             const struct rule_row *row,
                             const struct series_row *values, bool *is_new) {
-    char id[HELD_ID_SIZE];
+    uint8_t packed[ALERT_RECORD_SIZE];
     struct qres_cell field;
+    struct qres_cell id;
     uint32_t number;
-    int size;
 
     if (set->hook == NULL || row->has_own_time || row->is_refused ||
         values->field_count != 1) {
@@ -138,18 +115,23 @@ static uint32_t claim_value(struct rule_set *set,
     }
     field = binding->field.size != 0 ? values->fields[0].name : binding->field;
     if (!name_pattern_matches((const char *)binding->field.text, field) ||
-        qres_cell_has(field, '\n') || !display_key_is_entity(values->key)) {
+        field.size + values->key.size >= ALERT_TEXT_SIZE ||
+        !display_key_is_entity(values->key)) {
         return NAME_NONE;
     }
-    size = snprintf(id, sizeof id, "%" PRIx64 "\n%s\n%.*s\n%.*s",
-                    binding->rule->setting->fingerprint, row->stream,
-                    (int)field.size, (const char *)field.text,
-                    (int)values->key.size, (const char *)values->key.text);
-    number = name_table_find(&set->held_ids, qres_cell_of(id));
+    id = rule_subject_pack(
+        &(struct rule_subject){
+            binding->rule->setting->fingerprint,
+            STATE_PATH("%.*s", (int)field.size, (const char *)field.text),
+            row->stream,
+            STATE_PATH("%.*s", (int)values->key.size,
+                       (const char *)values->key.text)},
+        packed);
+    number = name_table_find(&set->held_ids, id);
     *is_new = number == NAME_NONE;
-    if (*is_new && size < (int)sizeof id && set->held.count < HELD_COUNT_MAX &&
+    if (*is_new && set->held.count < HELD_COUNT_MAX &&
         ARRAY_PAD(&set->held, (size_t)set->held_ids.count + 1) == QRES_OK) {
-        number = name_table_add(&set->held_ids, qres_cell_of(id));
+        number = name_table_add(&set->held_ids, id);
     }
     return number;
 }

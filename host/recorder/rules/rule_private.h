@@ -22,6 +22,10 @@ rule_series_tags(const struct rule_set *set, const struct rule_series *series) {
     return device_key_of_label(rule_state_subject(&set->state, series).series);
 }
 
+/* As one name. Truncates each text to ALERT_TEXT_SIZE. */
+struct qres_cell rule_subject_pack(const struct rule_subject *subject,
+                                   uint8_t packed[ALERT_RECORD_SIZE]);
+struct rule_subject rule_subject_unpack(struct qres_cell name);
 /* Adds a zeroed series if it is new. NULL without memory. */
 struct rule_series *rule_state_claim(struct rule_state *state,
                                      const struct rule_subject *subject);

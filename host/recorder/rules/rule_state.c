@@ -60,8 +60,8 @@ void item_index_free(struct item_index *index) {
 
 /* ---- series ------------------------------------------------------------- */
 
-static struct qres_cell pack_subject(const struct rule_subject *subject,
-                                     uint8_t packed[ALERT_RECORD_SIZE]) {
+struct qres_cell rule_subject_pack(const struct rule_subject *subject,
+                                   uint8_t packed[ALERT_RECORD_SIZE]) {
     const char *const texts[] = {subject->rule, subject->stream,
                                  subject->series};
     struct qres_cell name = {packed, sizeof subject->fingerprint};
@@ -81,7 +81,7 @@ struct rule_series *rule_state_find(struct rule_state *state,
                                     const struct rule_subject *subject) {
     uint8_t packed[ALERT_RECORD_SIZE];
     uint32_t number =
-        name_table_find(&state->subjects, pack_subject(subject, packed));
+        name_table_find(&state->subjects, rule_subject_pack(subject, packed));
 
     return number != NAME_NONE ? &state->series.items[number] : NULL;
 }
@@ -89,7 +89,7 @@ struct rule_series *rule_state_find(struct rule_state *state,
 struct rule_series *rule_state_claim(struct rule_state *state,
                                      const struct rule_subject *subject) {
     uint8_t packed[ALERT_RECORD_SIZE];
-    struct qres_cell name = pack_subject(subject, packed);
+    struct qres_cell name = rule_subject_pack(subject, packed);
     uint32_t number = name_table_find(&state->subjects, name);
 
     if (number == NAME_NONE &&
@@ -100,10 +100,7 @@ struct rule_series *rule_state_claim(struct rule_state *state,
     return number != NAME_NONE ? &state->series.items[number] : NULL;
 }
 
-struct rule_subject rule_state_subject(const struct rule_state *state,
-                                       const struct rule_series *series) {
-    struct qres_cell name = name_table_at(
-        &state->subjects, (uint32_t)(series - state->series.items));
+struct rule_subject rule_subject_unpack(struct qres_cell name) {
     struct rule_subject subject;
 
     memcpy(&subject.fingerprint, name.text, sizeof subject.fingerprint);
@@ -111,6 +108,12 @@ struct rule_subject rule_state_subject(const struct rule_state *state,
     subject.stream = subject.rule + strlen(subject.rule) + 1;
     subject.series = subject.stream + strlen(subject.stream) + 1;
     return subject;
+}
+
+struct rule_subject rule_state_subject(const struct rule_state *state,
+                                       const struct rule_series *series) {
+    return rule_subject_unpack(name_table_at(
+        &state->subjects, (uint32_t)(series - state->series.items)));
 }
 
 void rule_state_touch(struct rule_state *state, struct rule_series *series) {
