@@ -121,7 +121,8 @@ def the_limit_of_an_outage_counts_for_each_target(site):
     house.live(30, "")
     owner, service = house.expect("missing", "missing missing missing")
     assert owner[0]["rule"] == "freezer" and "more" not in owner[0]["message"], owner
-    assert "more devices may be affected" in service[2]["message"], service
+    assert [each["rule"] for each in service
+            if "more devices may be affected" in each["message"]] == ["rc"], service
 
 
 def a_silenced_rule_covers_nothing(site):
