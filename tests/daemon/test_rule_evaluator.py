@@ -203,7 +203,8 @@ def check_corrections(site, seed):
                options=QUIET)
     deliver_live(site, sorted(set(rows) - set(late)), chance)
     wait(site, 120, 15)
-    reported = [describe(list_alerts(site, each.name), "worst_value") for each in trials]
+    reported = [describe(list_alerts(site, each.name), "worst_value")
+                for each in trials]
     site.send(LAST + 3, *chance.sample(late, len(late)))
     wait(site, 720, 15)
     events = (site.folder / "events").read_text().splitlines()
@@ -360,7 +361,8 @@ def send_alarms(site, minutes):
     sent = {name: [] for name in minutes}
     site.begin("leak: rf:alarm = 1", options=QUIET)
     rows = sorted((at, name) for name in minutes for at in minutes[name])
-    for minute in sorted({at for at, _ in rows} | {*range(0, int(rows[-1][0]) + 200, 30)}):
+    checks = range(0, int(rows[-1][0]) + 200, 30)
+    for minute in sorted({*checks, *(at for at, _ in rows)}):
         site.set_clock(NOON + 60 * (minute + 1))
         if lines := [f"rf,d={name} alarm=1" for at, name in rows if at == minute]:
             site.send(minute + 1, *lines)

@@ -13,7 +13,7 @@
 
 enum held_status { HELD_UNSELECTED, HELD_WAITING, HELD_APPLIED };
 
-/* Its ID is a packed subject, with the field as `rule` and the tags as `series`. */
+/* Its ID is a packed subject: `rule` is the field, and `series` the key. */
 struct held_value {
     struct rule_row row; /* without its stream */
     struct rule_value value;

@@ -388,7 +388,7 @@ struct rule_report rule_series_report_end(const struct rule_set *set,
 /* Sends `firing` again, with `is_worse` as news of a much worse value. */
 void rule_series_repeat(struct rule_set *set, struct rule_series *series,
                         enum event_reach reach, bool is_worse);
-/* The text of the event comes from its report. A silenced one is only logged. */
+/* The text of the event comes from its report. A silence only logs it. */
 void rule_series_send(struct rule_set *set, struct rule_series *series,
                       struct hook_event event);
 /* For a recovered series: has summaries count the firings that it withheld. */

@@ -65,7 +65,7 @@ struct device_cursor {
 
 void device_index_add(struct item_index *index,
                       const struct device_identity *identity, size_t item);
-/* Moves to the next item that may be of that device. One can come repeatedly. */
+/* Moves to the next item that may be of that device. One can recur. */
 bool device_index_next(const struct item_index *index,
                        const struct device_identity *identity,
                        struct device_cursor *cursor);
