@@ -261,6 +261,44 @@ static void the_worst_hour_is_quoted(void **state) {
     end();
 }
 
+/* Returns how often the stop of machine 0 has become worse in those hours. */
+static unsigned run_stopped(int hours, double wind) {
+    unsigned count = 0;
+
+    for (int k = 0; k < hours; k++) {
+        for (unsigned i = 0; i < fleet.row->count; i++) {
+            put_reading(i, i == 0 ? 0 : (1000 + 200 * i) * wind);
+        }
+        assert_int_equal(run_until(++fleet.hour, 0), 1);
+        count += fleet.faults.list.items[0].has_worsened;
+        fleet.faults.list.items[0].has_worsened = false;
+    }
+    return count;
+}
+
+static const struct rising_wind {
+    const char *name;
+    unsigned traits;
+    int light_hours;
+    unsigned repeat_count;
+} rising_winds[] = {
+    {"loose peers confirm a stop later", IS_NOISY, 3, 1},
+    {"loose peers confirm it at once", IS_NOISY, 1, 0},
+    {"close peers leave no doubt", 0, 3, 0},
+};
+
+static void a_doubtful_stop_is_repeated_once(void **state) {
+    const struct rising_wind *row = *state;
+    const struct fleet_case farm = {"", LOAD_SUN, 5, row->traits, 0, 0, 0};
+
+    begin(&farm);
+    assert_int_equal(run_stopped(row->light_hours, 0.38), 0);
+    assert_int_equal(run_stopped(2, 0.9) + run_stopped(4, 0.38) +
+                         run_stopped(2, 1),
+                     row->repeat_count);
+    end();
+}
+
 /* Release 0.7 stored no shares above the prediction. */
 static void a_fault_of_an_earlier_release_continues(void **state) {
     char line[500];
@@ -407,6 +445,7 @@ int main(void) {
     ROWS_TABLE(&rows, reports_the_machines_that_are_behind, cases);
     ROWS_TEST(&rows, a_fault_is_stored_with_its_model);
     ROWS_TEST(&rows, the_worst_hour_is_quoted);
+    ROWS_TABLE(&rows, a_doubtful_stop_is_repeated_once, rising_winds);
     ROWS_TEST(&rows, a_fault_of_an_earlier_release_continues);
     ROWS_TEST(&rows, an_offset_lasts_until_its_repair);
     ROWS_TEST(&rows, a_drift_is_reported_at_the_limit);

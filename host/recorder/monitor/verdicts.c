@@ -210,6 +210,9 @@ static void print_alert(struct verdicts *verdicts,
     (void)alert_format(&alert, line);
     (void)printf("alert %s", line);
     if (finding->is_worse) {
+        (void)snprintf(text, sizeof text,
+                       "%s; this is worse than reported before", details);
+        (void)alert_format(&alert, line);
         (void)printf("worse %s", line);
     }
 }

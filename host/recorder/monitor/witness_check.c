@@ -27,6 +27,7 @@
 #define FAR        (2 * LIMIT)
 
 #define BUSY     0.25f /* of the peak; then a stopped output is a fault */
+#define LOADED   0.5f  /* and beyond doubt, however loose its peers are */
 #define ONSET_S  (3 * HOUR_SECONDS) /* a stop can start with a partial hour */
 #define RECENT_S (8 * HOUR_SECONDS) /* an older end is no news */
 
@@ -147,6 +148,12 @@ static float rate_error(const struct witness_model *model, float value,
            (is_level(model) ? 1 : fabsf(expected) + model->headroom);
 }
 
+/* In a light wind, a healthy turbine too can rest while its peers work. */
+static bool is_doubtful_stop(const struct witness_model *model,
+                             float expected) {
+    return model->error > WITNESS_CLOSE && expected / model->peak < LOADED;
+}
+
 /* Keeps the figures of the hour if it is the worst. Any stop is worse. */
 static void note_hour(struct trial *trial, size_t hour,
                       const struct testimony *heard, float signal) {
@@ -166,14 +173,18 @@ static void note_hour(struct trial *trial, size_t hour,
         !is_level(model) && value / model->peak <= WITNESS_STOPPED;
 
     fault->last_s = witness_time(trial->table, hour);
-    if (has_stopped && !fault->has_stopped) {
-        fault->has_stopped = true;
-        fault->has_worsened = fault->last_s - fault->from_s >= ONSET_S;
-    } else if (has_stopped != fault->has_stopped ||
-               rate_error(model, value, expected) <=
-                   rate_error(model, fault->value, fault->expected)) {
+    if (has_stopped == fault->has_stopped
+            ? rate_error(model, value, expected) <=
+                  rate_error(model, fault->value, fault->expected)
+            : fault->has_stopped) {
         return;
     }
+    if (has_stopped &&
+        (!fault->has_stopped || (is_doubtful_stop(model, fault->expected) &&
+                                 !is_doubtful_stop(model, expected)))) {
+        fault->has_worsened = fault->last_s - fault->from_s >= ONSET_S;
+    }
+    fault->has_stopped = has_stopped;
     fault->value = value;
     fault->peer_value = heard->peer_value;
     fault->expected = expected;

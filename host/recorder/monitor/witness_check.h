@@ -75,7 +75,7 @@ struct witness_fault {
     unsigned working_count;
     bool is_counter;
     bool has_stopped;  /* in any hour of the fault */
-    bool has_worsened; /* to a stop, in this check */
+    bool has_worsened; /* to a stop, or to a certain one, in this check */
     bool is_kept;      /* its series is still checked */
 };
 

@@ -57,6 +57,7 @@ int witness_faults_put(struct witness_faults *faults,
 
     faults->has_changed |= known == NULL || known->last_s != fault->last_s ||
                            known->end_s != fault->end_s ||
+                           fault->has_worsened ||
                            known->has_stopped != fault->has_stopped;
     if (known == NULL) {
         return ARRAY_INSERT(&faults->list, at, *fault);
