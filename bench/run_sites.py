@@ -6,22 +6,20 @@ Exits with 77 if a dataset is missing.
 """
 
 import argparse
-import json
 import re
 import sys
 import tempfile
-import threading
 import time
 from collections import Counter
 from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
-from http.server import BaseHTTPRequestHandler, HTTPServer
 from itertools import repeat
 from pathlib import Path
 from statistics import median
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from home_data import DAY, HOUR, WEEK
+from home_replay import Message, Phone
 from site_data import SITES, Fault, Log, name_device
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tests/support"))
@@ -34,30 +32,10 @@ HEADER = ("Site", "Version", "Faults found", "Reported earlier", "Median delay",
           "False alerts per week", "Messages per day", "Most in a day")
 
 
-class Message(NamedTuple):
-    time_s: int
-    post: dict[str, Any]
-
-
 class Alert(NamedTuple):
     time_s: int
     device: str
     is_named: bool  # in the text, and not only counted
-
-
-class Receiver(BaseHTTPRequestHandler):
-    """A webhook, which receives the same messages as ntfy and their parts."""
-
-    posts: list[dict[str, Any]] = []
-
-    def do_POST(self) -> None:
-        size = int(self.headers["Content-Length"])
-        self.posts.append(json.loads(self.rfile.read(size)))
-        self.send_response(204)
-        self.end_headers()
-
-    def log_message(self, format: str, *arguments: object) -> None:
-        pass
 
 
 def replay(build: Path, log: Log, check_hours: int) -> list[Message]:
@@ -66,11 +44,9 @@ def replay(build: Path, log: Log, check_hours: int) -> list[Message]:
     times = range(min(log.rows), max(log.rows) + 1, log.batch_s)
     messages = []
     with (tempfile.TemporaryDirectory(dir="/dev/shm") as folder,
-          HTTPServer(("127.0.0.1", 0), Receiver) as server,
+          Phone() as phone,
           SteppedRecorder(build, folder, times[0], check_hours) as recorder):
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        recorder.start("--webhook", f"http://127.0.0.1:{server.server_port}/",
-                       "--webhook-group", "yes")
+        recorder.start(*phone.options)
         for now_s in times:
             recorder.advance(now_s)
             body = ""
@@ -78,22 +54,17 @@ def replay(build: Path, log: Log, check_hours: int) -> list[Message]:
                 body += waiting.pop()[1]
             if body:
                 recorder.write(body)
-            while Receiver.posts:
-                messages.append(Message(now_s, Receiver.posts.pop(0)))
+            while phone.posts:
+                messages.append(Message(now_s, phone.posts.pop(0)))
         recorder.stop()
-        server.shutdown()
-    Receiver.posts.clear()
     return messages
 
 
 def list_alerts(message: Message) -> Iterator[Alert]:
-    """Its new and escalated alerts, but no reminders, ends or final states."""
-    post = message.post
-    for part in post["alerts"]:
+    for part in message.list_alerts():
         device = name_device(part["series"])
-        if part["excursions"] or "worse" in post["title"]:
-            text = f"{post['title']}\n{post['message']}"
-            yield Alert(message.time_s, device, bool(re.search(rf"\b{device}\b", text)))
+        is_named = re.search(rf"\b{device}\b", message.text) is not None
+        yield Alert(message.time_s, device, is_named)
 
 
 def find_delay_s(fault: Fault, alerts: list[Alert]) -> int | None:
