@@ -396,6 +396,13 @@ def a_sampled_value_fires_once(site):
     assert send_alarms(site, minutes) == {name: [(0, 0)] for name in minutes}
 
 
+def a_slowly_sampled_value_stops_notifying(site):
+    minutes = {"two": [120 * count for count in range(12) if count != 8],
+               "six": [360 * count for count in range(8)]}
+    assert send_alarms(site, minutes) == {
+        name: [(at, at) for at in minutes[name][:4]] for name in minutes}
+
+
 def a_value_that_has_varied_fires_once(site):
     site.begin("open: k:open = 1", options=QUIET)
     for minute, value in (1, 0), (2, 1), (200, 1):
@@ -433,6 +440,7 @@ CASES = (
     each_alarm_is_a_new_alert,
     alarms_after_round_or_equal_pauses_notify,
     a_sampled_value_fires_once,
+    a_slowly_sampled_value_stops_notifying,
     a_value_that_has_varied_fires_once,
     lost_readings_hide_no_alarm,
     a_downtime_separates_no_alarms,

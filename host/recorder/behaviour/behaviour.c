@@ -14,25 +14,22 @@
 #define HOUR_S INT64_C(3600)
 #define DAY_S  (24 * HOUR_S)
 
-#define STEP_COUNT_MIN 8
-#define STEP_COUNT_MAX 1024
-#define STEADY_STEPS   32
-#define MOVE_COUNT_MAX 60000
-#define RISE_COUNT_MIN 8
-#define VOTES_MAX      4
-#define BEAT_MIN_S     60
-#define BEAT_MAX_S     (13 * HOUR_S)
-#define BEATS_MIN      4
-#define BEATS_MAX      64
-#define JITTER_MAX_S   30 /* shorter steps need not be regular to be samples */
-#define BRISK_GAP_S    900
-#define BRISK_HOLD_S   600 /* at least; a hub takes minutes to restart */
-#define SPARSE_GAP_S   (18 * HOUR_S)    /* longer than a night */
-#define SAMPLING_MAX_S (HOUR_S * 9 / 8) /* of a value that is no new alarm */
-
-static inline bool is_about(int64_t a_s, int64_t b_s) {
-    return llabs(a_s - b_s) <= b_s / 8 + 1;
-}
+#define STEP_COUNT_MIN  8
+#define STEP_COUNT_MAX  1024
+#define STEADY_STEPS    32
+#define MOVE_COUNT_MAX  60000
+#define RISE_COUNT_MIN  8
+#define VOTES_MAX       4
+#define BEAT_MIN_S      60
+#define BEAT_MAX_S      (13 * HOUR_S)
+#define BEATS_MIN       4
+#define BEATS_MAX       64
+#define JITTER_MAX_S    30 /* shorter steps need not be regular to be samples */
+#define BRISK_GAP_S     900
+#define BRISK_HOLD_S    600 /* at least; a hub takes minutes to restart */
+#define SPARSE_GAP_S    (18 * HOUR_S)    /* longer than a night */
+#define SAMPLING_MAX_S  (HOUR_S * 9 / 8) /* of a value that is no new alarm */
+#define EVEN_PAUSES_MIN 3 /* after which a slower one is sampled too */
 
 static void cast_vote(uint8_t *votes, bool is_for) {
     *votes = (uint8_t)(is_for ? *votes + (*votes < VOTES_MAX)
@@ -89,8 +86,9 @@ static void note_uneven_step(struct series_habits *habits, uint32_t step_s,
         cast_vote(&habits->stall_votes, has_stalled(habits, step_s, value));
     }
     habits->streak =
-        (uint8_t)(is_about(step_s, habits->step_s) ? habits->streak + 1 : 0);
-    if (is_about(step_s, habits->interval_s) || habits->streak >= 2) {
+        (uint8_t)(is_about_as_long(step_s, habits->step_s) ? habits->streak + 1
+                                                           : 0);
+    if (is_about_as_long(step_s, habits->interval_s) || habits->streak >= 2) {
         habits->interval_s = step_s;
         habits->streak = 0;
     } else {
@@ -106,10 +104,10 @@ static void note_beat(struct series_habits *habits, uint32_t step_s,
         habits->beats /= 4;
     }
     if (!is_repeat || step_s > BEAT_MAX_S ||
-        !is_about(step_s, habits->step_s)) {
+        !is_about_as_long(step_s, habits->step_s)) {
         return;
     }
-    if (is_about(step_s, habits->beat_s)) {
+    if (is_about_as_long(step_s, habits->beat_s)) {
         if (habits->beats < BEATS_MAX) {
             habits->beats++;
         }
@@ -490,17 +488,20 @@ int64_t habits_former_interval_s(const struct series_habits *habits) {
     return habits->step_s > usual_s ? usual_s * 8 / 9 : usual_s * 9 / 8;
 }
 
-bool alarm_is_new(int64_t pause_s, int64_t previous_s, int64_t repeated_s) {
+bool alarm_is_new(int64_t pause_s, int64_t previous_s, int64_t repeated_s,
+                  unsigned even_count) {
+    const int64_t longest_s =
+        even_count >= EVEN_PAUSES_MIN ? BEAT_MAX_S : SAMPLING_MAX_S;
     const int64_t intervals_s[] = {previous_s, HOUR_S / 4, HOUR_S};
 
     for (size_t i = 0; i < 3; i++) {
         const int64_t interval_s = intervals_s[i];
-        const bool has_lost_sample =
-            repeated_s > interval_s / 2 && is_about(pause_s, 2 * interval_s);
+        const bool has_lost_sample = repeated_s > interval_s / 2 &&
+                                     is_about_as_long(pause_s, 2 * interval_s);
 
-        if (interval_s <= SAMPLING_MAX_S &&
-            (previous_s == 0 || is_about(previous_s, interval_s)) &&
-            (is_about(pause_s, interval_s) || has_lost_sample)) {
+        if (interval_s <= longest_s &&
+            (previous_s == 0 || is_about_as_long(previous_s, interval_s)) &&
+            (is_about_as_long(pause_s, interval_s) || has_lost_sample)) {
             return false;
         }
     }

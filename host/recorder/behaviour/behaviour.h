@@ -10,6 +10,7 @@
 #include <math.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdlib.h>
 
 #include "cadence.h"
 #include "series_settings.h"
@@ -139,6 +140,10 @@ void habits_merge(struct series_habits *habits,
 struct behaviour habits_judge(const struct series_habits *habits,
                               struct series_overrides overrides);
 
+static inline bool is_about_as_long(int64_t a_s, int64_t b_s) {
+    return llabs(a_s - b_s) <= b_s / 8 + 1;
+}
+
 /* ---- sensors that send only their alarm --------------------------------- */
 
 #define ALARM_REPEAT_S 630 /* a detector repeats one alarm more often */
@@ -147,9 +152,11 @@ struct behaviour habits_judge(const struct series_habits *habits,
  * Whether a sample is another alarm, rather than a repetition or a value that
  * is sampled. It follows the last one by `pause_s`, and that one followed its
  * predecessor by `previous_s`, or is the first if that is 0. `repeated_s` is
- * the time from the start of the present alarm to the last sample.
+ * the time from the start of the present alarm to the last sample, and
+ * `even_count` pauses in a row have been as long as their predecessors.
  */
-bool alarm_is_new(int64_t pause_s, int64_t previous_s, int64_t repeated_s);
+bool alarm_is_new(int64_t pause_s, int64_t previous_s, int64_t repeated_s,
+                  unsigned even_count);
 /* What `interval_s` was before the last step, if that step was far from it. */
 int64_t habits_former_interval_s(const struct series_habits *habits);
 

@@ -68,7 +68,8 @@ static bool is_another_alarm(const struct series_habits *habits,
         habits->step_s,
         habits->steps < 2 ? 1 : habits_former_interval_s(habits),
         present != NULL ? habits->seen_s - habits->step_s - present->start_s
-                        : 0);
+                        : 0,
+        habits->beats);
 }
 
 void gauge_check_alarm(const struct row_check *check, struct gauge *gauge,

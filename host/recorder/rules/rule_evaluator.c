@@ -244,13 +244,19 @@ static void note_pause(struct rule_set *set, struct rule_series *series,
     if (series->has_varied || pause_s == 0) {
         return;
     }
-    is_new = alarm_is_new(pause_s, previous_s, repeated_s);
+    if (!is_about_as_long(pause_s, previous_s)) {
+        series->even_count = 0;
+    } else if (series->even_count < UINT8_MAX) {
+        series->even_count++;
+    }
+    is_new = alarm_is_new(pause_s, previous_s, repeated_s, series->even_count);
     /* A downtime hides samples, but a burst shows that there were none. */
     if (is_new && state->listening_s > last_s &&
         (repeated_s == 0 || repeated_s >= BURST_MAX_S)) {
         pause_s -= i64_min(state->downtime_s,
                            i64_min(state->listening_s - last_s, pause_s));
-        is_new = alarm_is_new(pause_s, previous_s, repeated_s);
+        is_new =
+            alarm_is_new(pause_s, previous_s, repeated_s, series->even_count);
     }
     if (awaits_third_sample(series) && (is_new || pause_s < previous_s / 3)) {
         make_last_sample_alarm(set, series);

@@ -140,6 +140,7 @@ struct rule_series {
     bool is_undated;    /* its last sample has the time of its arrival */
     bool has_varied;    /* it is not a sensor that sends only its alarm */
     bool is_superseded; /* it is one, and a new alarm is ending its alert */
+    uint8_t even_count; /* of its pauses, as for alarm_is_new() */
     bool is_unknown_saved;
     bool has_unknowns;     /* several since the last sample */
     bool follows_unknowns; /* several before it */
