@@ -144,6 +144,40 @@ def replay_hours(site, hours, list_rows, step_s=HOUR, words=("--watch-days", "0"
             if each["kind"] == "incident" and each["repeat"] == 0]
 
 
+def nacelles_that_turn_through_north_are_no_fault(site):
+    """Only the first one cannot be told from a fault."""
+    def list_rows(row):
+        heading = 250 + 60 * math.sin(row / 50) if row < -40 else 330 + row / 2
+        heading = heading if row < 100 else 380 - (row - 100)
+        return [f"wind,id={i} position={(heading - 4.3 * i) % 360 + 0.01:.2f}"
+                for i in range(4)]
+
+    start(site, "--watch-days", "0")
+    site.write("".join(f"{line} {NOON + 600 * row}000000000\n"
+                       for row in range(-2000, 1) for line in list_rows(row)))
+    for row in range(1, 60):
+        send(site, NOON + 600 * row, *list_rows(row))
+    first = len(site.hook.accepted)
+    for row in range(60, 200):
+        send(site, NOON + 600 * row, *list_rows(row))
+    sent = [each for each in site.hook.accepted[first:] if each["kind"] == "incident"]
+    assert [each["series"] for each in sent] == ["{id=0}"] and not site.active(), sent
+
+
+def supplies_that_fail_together_are_no_angles(site):
+    def list_rows(row):
+        return [f"dc,id={i} volts={draw.gauss(355 if row < 1 else 3, 0.5):.1f}"
+                for i in range(3)]
+
+    draw = random.Random(1)
+    start(site, "--watch-days", "0")
+    site.write("".join(f"{line} {NOON + 600 * row}000000000\n"
+                       for row in range(-2000, 1) for line in list_rows(row)))
+    for row in range(1, 40):
+        send(site, NOON + 600 * row, *list_rows(row))
+    assert site.hook.kinds() == ["incident"] * 3 and len(site.active()) == 3
+
+
 def a_stable_range_is_a_limit(site):
     """After the first fault, a weak finding alone opens no incident."""
     def list_rows(hours):
@@ -254,13 +288,14 @@ def a_sensor_that_sends_only_its_alarm_notifies_each_time(site):
     assert len({each["alert_id"] for each in site.hook.accepted}) == 5
 
 
-def equal_pauses_of_an_alarm_are_sampling_up_to_an_hour(site):
+def equal_pauses_of_an_alarm_become_sampling(site):
     start(site)
-    minutes = {"slow": (0, 120, 240, 360), "uneven": (0, 30, 67, 92),
+    minutes = {"slow": range(0, 960, 120), "uneven": (0, 30, 67, 92),
                "sampled": (0, 15, 31, 60, 75, 90, 150)}
     for minute, name in sorted((at, own) for own in minutes for at in minutes[own]):
         send(site, NOON + 60 * (minute + 1), f"rf,id={name} smoke=1")
-    sent = [each["series"] for each in site.hook.accepted if each["kind"] == "incident"]
+    sent = [each["series"] for each in site.hook.accepted
+            if each["kind"] == "incident" and "smoke detected" in each["message"]]
     assert [sent.count(f"{{id={name}}}") for name in minutes] == [4, 4, 2], sent
 
 
@@ -318,6 +353,8 @@ CASES = [
     a_reported_fault_never_becomes_usual,
     only_a_daily_level_is_accepted_by_an_acknowledgement,
     routine_peaks_become_usual,
+    nacelles_that_turn_through_north_are_no_fault,
+    supplies_that_fail_together_are_no_angles,
     a_stable_range_is_a_limit,
     noise_passes_no_stable_range,
     a_reported_stop_makes_no_usual_rest_a_fault,
@@ -325,7 +362,7 @@ CASES = [
     a_declared_alarm_is_reported_each_time,
     an_alarm_in_a_table_spans_restarts,
     a_sensor_that_sends_only_its_alarm_notifies_each_time,
-    equal_pauses_of_an_alarm_are_sampling_up_to_an_hour,
+    equal_pauses_of_an_alarm_become_sampling,
     a_rule_for_an_alarm_adds_no_second_message,
     a_flapping_alarm_is_summarised,
     smoke_does_not_wait_for_a_leak,

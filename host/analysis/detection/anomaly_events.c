@@ -20,8 +20,6 @@
 #define MINUTE_MS   6e4
 #define HOUR_MS     36e5
 #define HISTORY_MIN 64 /* samples before the history is trusted */
-#define WRAPS_MIN   2  /* passages through north that identify an angle */
-#define NO_BEARING  UINT8_MAX /* as `wraps`: a value was outside 0 to 360 */
 #define YOUTH_DAYS  2
 
 /* ---- the history of a series -------------------------------------------- */
@@ -50,8 +48,8 @@ void anomaly_history_add(struct anomaly_history *history, double value,
         learn_step(history);
     }
     if (value < 0 || value > 360) {
-        history->wraps = NO_BEARING;
-    } else if (step > 330 && history->wraps < WRAPS_MIN &&
+        history->wraps = ANOMALY_NO_BEARING;
+    } else if (step > 330 && history->wraps < ANOMALY_WRAPS_MIN &&
                fmin(value, history->last) > 0 &&
                fmax(value, history->last) >= 350) {
         history->wraps++;
@@ -287,7 +285,7 @@ struct anomaly_evidence anomaly_weigh(struct anomaly_history *history,
     double score = (double)finding->score / QRES_ANOMALY_ONE;
     double strength;
 
-    if (history->wraps == WRAPS_MIN ||
+    if (history->wraps == ANOMALY_WRAPS_MIN ||
         (fabs(history->last) <= 360 && is_angle_name(name))) {
         history->probation = 0;
         return evidence;

@@ -45,6 +45,9 @@ void anomaly_reason(const struct qres_anomaly_event *event, double value,
 
 #define ANOMALY_HISTORY_PACKED_SIZE 80
 
+#define ANOMALY_WRAPS_MIN  2 /* passages through north that identify an angle */
+#define ANOMALY_NO_BEARING UINT8_MAX /* as `wraps`: it has left 0 to 360 */
+
 /* The state for one series. The fields are private. */
 struct anomaly_history {
     double last;

@@ -236,6 +236,10 @@ void excursion_observe(struct alert_store *store, struct alert *alert,
     if (excursion == NULL || is_after_end(incident, excursion, reading)) {
         return;
     }
+    if (reading->is_angle) {
+        excursion->low = -(double)INFINITY;
+        excursion->high = (double)INFINITY;
+    }
     incident->is_observed = true;
     flags = excursion->flags;
     is_first = excursion->last_s == 0;

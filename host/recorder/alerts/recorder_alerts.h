@@ -420,6 +420,7 @@ struct incident_reading {
     double known_high;
     int64_t time_s;
     int64_t hold_s; /* how long it must be back before its incident ends */
+    bool is_angle;  /* for which every value is usual */
 };
 
 enum {

@@ -28,13 +28,8 @@ struct inheritance {
     struct qres_anomaly state;
     struct anomaly_history history;
     double offset;    /* a reading minus this is on the donor's level */
-    double quietest;  /* of the donor's mean steps */
-    double noisiest;  /* likewise */
-    double step_sum;  /* of the series during its trial */
-    int64_t interval; /* the donor's, as in its state */
     int64_t start_s;  /* the timestamp of a row */
     int64_t drop_s;   /* likewise, if there is a mismatch */
-    uint8_t rows;     /* of the trial so far */
     uint8_t alerts;   /* that it has raised */
     uint8_t mismatch; /* enum peer_mismatch */
     char donor[DONOR_NAME_SIZE]; /* STREAM:SERIES */

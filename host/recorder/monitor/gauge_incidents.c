@@ -224,6 +224,7 @@ static struct incident_reading read_gauge(const struct row_check *check,
     if (own != NULL && check->monitor->sensitivity != 0) {
         reading.value = own->history.last;
         reading.time_s = own->history.time_ms / 1000;
+        reading.is_angle = own->history.wraps == ANOMALY_WRAPS_MIN;
     }
     if (own == NULL || behaviour.kind == VALUE_COUNTER || !gauge->is_numeric ||
         own->state.mode >= DETECTOR_COUNTER_MODE) {

@@ -464,6 +464,26 @@ bool gauge_follows_peers(const struct row_check *check, struct gauge *gauge,
     return count >= PEER_QUORUM && is_reported;
 }
 
+void gauge_pool_wraps(const struct row_check *check, struct gauge *gauge) {
+    const struct gauge *all[1 + PEER_REACH] = {gauge};
+    const size_t count = 1 + list_peers(check, gauge, all + 1, PEER_REACH);
+    unsigned wraps = 0;
+
+    /* Supplies of 355 V that fail together have not turned there. */
+    if (fabs(detector_measure_mean(gauge->anomaly) - 180) > 135) {
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (all[i]->anomaly->history.wraps == ANOMALY_NO_BEARING) {
+            return;
+        }
+        wraps += all[i]->anomaly->history.wraps;
+    }
+    for (size_t i = 0; i < count && wraps >= ANOMALY_WRAPS_MIN; i++) {
+        all[i]->anomaly->history.wraps = ANOMALY_WRAPS_MIN;
+    }
+}
+
 /* ---- storms ------------------------------------------------------------- */
 
 bool gauge_may_swing(const struct row_check *check, struct gauge *gauge) {

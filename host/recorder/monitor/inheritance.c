@@ -19,14 +19,8 @@
 #define INHERITANCES_MAX 4096 /* in a recorder: 5 MB */
 #define SEARCH_FIRST_ROW 4    /* by which the interval and the steps show */
 #define SEARCH_STRIDE    16   /* it tries this many rows, then one in as many */
-#define TRIAL_ROWS       QRES_ANOMALY_WARM_UP
-#define TRIAL_QUIET_ROWS 64 /* the window of the donor's mean steps */
 #define INTERVAL_FACTOR  3
-#define NOISE_FACTOR     2
-#define QUIET_FACTOR     8
 #define DRIFT_MARGIN     0.0625 /* of the scale, beyond the known values */
-#define SWAP_INTERVALS   2
-#define SWAP_GAP_MIN_MS  10000
 #define HEIR_HOLD_ROWS   8 /* so that the end of a spike is not another one */
 #define HEIR_ALERTS_MAX  4
 #define HEIR_LOG_LINES   100 /* per minute */
@@ -73,10 +67,6 @@ static double to_reading(const struct qres_anomaly *state, int64_t value) {
     return ldexp((double)value, state->exponent);
 }
 
-static struct qres_anomaly_range noise_range(const struct qres_anomaly *state) {
-    return state->baseline.envelopes[QRES_ANOMALY_NOISE].known;
-}
-
 /* A donor without a current reading supplies its usual one at that hour. */
 static double expect_reading(const struct stored_detector *donor,
                              int64_t time_ms) {
@@ -89,18 +79,14 @@ static double expect_reading(const struct stored_detector *donor,
                : donor->history.last;
 }
 
-static bool is_other_interval(int64_t a, int64_t b, int factor) {
-    return a / factor > b || b / factor > a;
-}
-
 enum peer_mismatch inheritance_fit(const struct stored_detector *own,
                                    struct donor *donor) {
     const struct qres_anomaly *state = &donor->detector->state;
     double expected = expect_reading(donor->detector, own->history.time_ms);
 
     donor->offset = own->history.last - expected;
-    if (is_other_interval(own->state.interval, state->interval,
-                          INTERVAL_FACTOR)) {
+    if (own->state.interval / INTERVAL_FACTOR > state->interval ||
+        state->interval / INTERVAL_FACTOR > own->state.interval) {
         return MISMATCH_INTERVAL;
     }
     if (!(fabs(donor->offset) <
@@ -124,9 +110,6 @@ static void copy_donor(struct inheritance *copy, const struct donor *donor,
 
     *state = donor->detector->state;
     copy->offset = donor->offset;
-    copy->interval = state->interval;
-    copy->quietest = to_reading(state, noise_range(state).low);
-    copy->noisiest = to_reading(state, noise_range(state).high);
     (void)qres_anomaly_step(state, &sample, 0, &ignored);
     state->peak = state->backoff = state->hold = 0;
     copy->history = donor->detector->history;
@@ -137,20 +120,6 @@ static void copy_donor(struct inheritance *copy, const struct donor *donor,
     memcpy(copy->donor, name,
            utf8_prefix_size((const uint8_t *)name, strlen(name),
                             DONOR_NAME_SIZE - 1));
-}
-
-static void start_inheritance(const struct row_check *check,
-                              struct gauge *gauge, const struct donor *donor,
-                              double value, int64_t time_ms) {
-    struct stored_detector *own = gauge->anomaly;
-
-    if (isfinite(value - donor->offset) &&
-        detector_store_inherit(&check->monitor->store, own)) {
-        copy_donor(own->inherited, donor, value, time_ms);
-        own->inherited->start_s = check->time_s;
-        log_inheritance(check, gauge, "inherits", own->inherited->donor,
-                        MISMATCH_NONE);
-    }
 }
 
 /* The warning has no quota, which the series before this one have used up. */
@@ -194,101 +163,17 @@ static void seek_donor(const struct row_check *check, struct gauge *gauge,
         return;
     }
     mismatch = anomaly_peers_choose(check, gauge, field, &donor);
-    if (donor.detector != NULL) {
-        start_inheritance(check, gauge, &donor, own->history.last,
-                          own->history.time_ms);
-    } else if (rows == SEARCH_STRIDE) {
-        log_inheritance(check, gauge, "cannot inherit", "a peer", mismatch);
+    if (donor.detector == NULL) {
+        if (rows == SEARCH_STRIDE) {
+            log_inheritance(check, gauge, "cannot inherit", "a peer", mismatch);
+        }
+    } else if (detector_store_inherit(store, own)) {
+        copy_donor(own->inherited, &donor, own->history.last,
+                   own->history.time_ms);
+        own->inherited->start_s = check->time_s;
+        log_inheritance(check, gauge, "inherits", own->inherited->donor,
+                        MISMATCH_NONE);
     }
-}
-
-/* A sensor that returns from an outage outside its range may be another one. */
-static bool seems_swapped(const struct row_check *check, struct gauge *gauge,
-                          double value, int64_t time_ms) {
-    const struct qres_anomaly_sample sample = anomaly_sample(value, time_ms);
-    const struct behaviour behaviour = gauge_behaviour(check, gauge);
-    struct qres_anomaly state = gauge->anomaly->state;
-    struct qres_anomaly_event event;
-
-    return qres_sub64_sat(time_ms, state.time_ms) / 1000 >
-               SWAP_INTERVALS * behaviour.gap_s &&
-           qres_anomaly_step(&state, &sample, 0, &event) &&
-           event.kind == QRES_ANOMALY_RANGE &&
-           series_role_of(&behaviour, false) == ROLE_LEVEL &&
-           !gauge_is_ignored(check, gauge) &&
-           !gauge_has_bursts(gauge, gauge->anomaly);
-}
-
-void inheritance_check_swap(const struct row_check *check, struct gauge *gauge,
-                            double value, int64_t time_ms) {
-    const struct detector_store *store = &check->monitor->store;
-    const struct stored_detector *own = gauge->anomaly;
-
-    if (qres_sub64_sat(time_ms, own->state.time_ms) >
-            SWAP_GAP_MIN_MS + SWAP_INTERVALS * (own->state.interval / 16) &&
-        seems_swapped(check, gauge, value, time_ms) &&
-        has_room_to_inherit(store)) {
-        char label[SERIES_LABEL_SIZE];
-        char series[ALERT_TEXT_SIZE];
-        const struct donor former = {own, store->stream, series,
-                                     value - expect_reading(own, time_ms)};
-
-        unquote_alert_name(name_gauge(check, gauge, label), series);
-        start_inheritance(check, gauge, &former, value, time_ms);
-    }
-}
-
-/* ---- contradictions ----------------------------------------------------- */
-
-/* Steps are clipped, so that the two of a spike cannot fail the trial. */
-static enum peer_mismatch continue_trial(struct inheritance *copy,
-                                         double step) {
-    double limit = NOISE_FACTOR * copy->noisiest;
-
-    if (copy->rows >= TRIAL_ROWS) {
-        return MISMATCH_NONE;
-    }
-    copy->rows++;
-    copy->step_sum += fmin(step, 4 * limit);
-    if (copy->step_sum > limit * (copy->rows + 12)) {
-        return MISMATCH_NOISIER;
-    }
-    return copy->rows >= TRIAL_QUIET_ROWS &&
-                   QUIET_FACTOR * copy->step_sum < copy->quietest * copy->rows
-               ? MISMATCH_QUIETER
-               : MISMATCH_NONE;
-}
-
-/* Whether the latest step is the smallest that the sensor seems to make. */
-static bool is_rounding_step(const struct row_check *check,
-                             const struct gauge *gauge) {
-    const struct series_habits *habits = gauge_habits(check, gauge);
-    double step = gauge->anomaly->history.step;
-
-    return habits != NULL &&
-           step > gauge->anomaly->inherited->history.largest &&
-           step <= 1.01 * fmin((double)habits->quantum, 1);
-}
-
-static enum peer_mismatch find_mismatch(const struct row_check *check,
-                                        const struct gauge *gauge) {
-    const struct stored_detector *own = gauge->anomaly;
-    struct inheritance *copy = own->inherited;
-
-    if (!isfinite(own->history.last - copy->offset)) {
-        return MISMATCH_LEVEL;
-    }
-    if (copy->alerts >= HEIR_ALERTS_MAX) {
-        return MISMATCH_ALERTS;
-    }
-    if (copy->rows < TRIAL_ROWS &&
-        is_other_interval(own->state.interval, copy->interval,
-                          2 * INTERVAL_FACTOR)) {
-        return MISMATCH_INTERVAL;
-    }
-    return is_rounding_step(check, gauge)
-               ? MISMATCH_COARSER
-               : continue_trial(copy, own->history.step);
 }
 
 /* ---- findings ----------------------------------------------------------- */
@@ -418,7 +303,11 @@ bool inheritance_step(const struct row_check *check, struct gauge *gauge,
     if (copy->mismatch != MISMATCH_NONE) {
         return false;
     }
-    copy->mismatch = (uint8_t)find_mismatch(check, gauge);
+    if (!isfinite(own->history.last - copy->offset)) {
+        copy->mismatch = MISMATCH_LEVEL;
+    } else if (copy->alerts >= HEIR_ALERTS_MAX) {
+        copy->mismatch = MISMATCH_ALERTS;
+    }
     if (copy->mismatch != MISMATCH_NONE) {
         copy->drop_s = check->time_s;
         log_inheritance(check, gauge, "drops", copy->donor,
@@ -430,24 +319,18 @@ bool inheritance_step(const struct row_check *check, struct gauge *gauge,
 
 /* ---- saved state -------------------------------------------------------- */
 
-/* The members that are 8 bytes long, in their saved order. */
-static const size_t inheritance_words[INHERITANCE_WORD_COUNT] = {
-    offsetof(struct inheritance, offset),
-    offsetof(struct inheritance, quietest),
-    offsetof(struct inheritance, noisiest),
-    offsetof(struct inheritance, step_sum),
-    offsetof(struct inheritance, interval),
-    offsetof(struct inheritance, start_s),
-    offsetof(struct inheritance, drop_s)};
+/* Where members are saved. The bytes between them are unused. */
+enum { SAVED_START = 40, SAVED_DROP = 48, SAVED_ALERTS = 57 };
 
 void inheritance_pack(const struct inheritance *copy, uint8_t *bytes) {
-    for (size_t i = 0; i < INHERITANCE_WORD_COUNT; i++, bytes += 8) {
-        uint64_t word;
+    uint64_t bits;
 
-        memcpy(&word, (const uint8_t *)copy + inheritance_words[i], 8);
-        qres_store64(bytes, word);
-    }
-    *bytes++ = copy->rows;
+    memset(bytes, 0, SAVED_ALERTS);
+    memcpy(&bits, &copy->offset, sizeof bits);
+    qres_store64(bytes, bits);
+    qres_store64(bytes + SAVED_START, (uint64_t)copy->start_s);
+    qres_store64(bytes + SAVED_DROP, (uint64_t)copy->drop_s);
+    bytes += SAVED_ALERTS;
     *bytes++ = copy->alerts;
     *bytes++ = copy->mismatch;
     memcpy(bytes, copy->donor, DONOR_NAME_SIZE);
@@ -457,12 +340,12 @@ void inheritance_pack(const struct inheritance *copy, uint8_t *bytes) {
 }
 
 bool inheritance_unpack(struct inheritance *copy, const uint8_t *bytes) {
-    for (size_t i = 0; i < INHERITANCE_WORD_COUNT; i++, bytes += 8) {
-        uint64_t word = qres_load64(bytes);
+    const uint64_t bits = qres_load64(bytes);
 
-        memcpy((uint8_t *)copy + inheritance_words[i], &word, 8);
-    }
-    copy->rows = *bytes++;
+    memcpy(&copy->offset, &bits, sizeof bits);
+    copy->start_s = (int64_t)qres_load64(bytes + SAVED_START);
+    copy->drop_s = (int64_t)qres_load64(bytes + SAVED_DROP);
+    bytes += SAVED_ALERTS;
     copy->alerts = *bytes++;
     copy->mismatch = *bytes++;
     memcpy(copy->donor, bytes, DONOR_NAME_SIZE - 1);

@@ -132,17 +132,13 @@ enum peer_mismatch anomaly_peers_choose(const struct row_check *check,
 
 /* ==== Inheritance (inheritance.c) ========================================= */
 
-#define INHERITANCE_WORD_COUNT 7
 #define INHERITANCE_PACKED_SIZE                                                \
-    (8 * INHERITANCE_WORD_COUNT + 3 + DONOR_NAME_SIZE +                        \
-     ANOMALY_HISTORY_PACKED_SIZE + QRES_ANOMALY_PACKED_SIZE)
+    (7 * 8 + 3 + DONOR_NAME_SIZE + ANOMALY_HISTORY_PACKED_SIZE +               \
+     QRES_ANOMALY_PACKED_SIZE)
 
 /* Compares the first rows of a series with a donor, and sets its offset. */
 enum peer_mismatch inheritance_fit(const struct stored_detector *own,
                                    struct donor *donor);
-/* Precedes a step of the own detector. A swapped sensor inherits from that. */
-void inheritance_check_swap(const struct row_check *check, struct gauge *gauge,
-                            double value, int64_t time_ms);
 /* Follows a step of the own detector. True if it has reported the reading. */
 bool inheritance_step(const struct row_check *check, struct gauge *gauge,
                       struct qres_cell field);
@@ -222,6 +218,8 @@ bool gauge_has_bursts(const struct gauge *gauge,
 /* Whether it runs away with other devices, of which one has reported that. */
 bool gauge_follows_peers(const struct row_check *check, struct gauge *gauge,
                          const struct anomaly_evidence *evidence);
+/* After a passage through north. Those of all devices make a field an angle. */
+void gauge_pool_wraps(const struct row_check *check, struct gauge *gauge);
 /* Whether it gets an alert and an event of its own. */
 bool anomaly_is_listed(const struct row_anomaly *found,
                        const struct qres_anomaly_event *event,

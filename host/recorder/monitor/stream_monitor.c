@@ -191,13 +191,14 @@ static void check_anomaly(const struct row_check *check, struct gauge *gauge,
         struct stored_detector *own = gauge->anomaly;
         struct qres_anomaly_event event;
         double previous = own->history.last;
+        int wraps = own->history.wraps;
         bool is_found;
 
         monitor->store.has_changed = true;
-        if (own->has_peers) {
-            inheritance_check_swap(check, gauge, value, sample.time_ms);
-        }
         anomaly_history_add(&own->history, value, sample.time_ms);
+        if (own->history.wraps == wraps + 1) {
+            gauge_pool_wraps(check, gauge);
+        }
         /* The direct call saves 1 % of all instructions. */
         is_found =
             (own->waveform == NULL
