@@ -11,7 +11,8 @@
 
 #include "protocol_mqtt.h"
 
-#define CURL_CLIENT_BODY_MAX 4096 /* bytes of a response that are kept */
+/* Bytes of a response that are kept. Some repeat the whole request. */
+#define CURL_CLIENT_BODY_MAX (1 << 20)
 
 /* The functions that are used, without their prefix "curl_". */
 #define CURL_LIBRARY_CALLS(CALL)                                               \

@@ -172,14 +172,16 @@ static bool is_web_page(const char *body) {
     return is_page;
 }
 
-/* Slack's API, Healthchecks and Teams connectors refuse with status 200. */
+/* Slack's API, Textbelt, Healthchecks and Teams refuse with status 200. */
 static bool is_refusal(const char *body) {
     struct json_scanner scanner = {.input = qres_cell_of(body)};
     struct json_token_member member;
 
     while (json_token_member(&scanner, &member)) {
-        if (qres_cell_is(member.key, "\"ok\"")) {
-            return qres_cell_is(member.value.span, "false");
+        if ((qres_cell_is(member.key, "\"ok\"") ||
+             qres_cell_is(member.key, "\"success\"")) &&
+            qres_cell_is(member.value.span, "false")) {
+            return true;
         }
     }
     return strstr(body, "OK (not found)") == body ||
@@ -511,7 +513,7 @@ int remote_sender_run(char **arguments) {
     const struct mqtt_broker files = {
         .credentials_file = arguments[0][0] != '\0' ? arguments[0] : NULL,
         .ca_file = arguments[1][0] != '\0' ? arguments[1] : NULL};
-    struct remote_attempt attempt = {.reply.outcome = DELIVERY_DONE};
+    static struct remote_attempt attempt; /* too large for a small stack */
     uint8_t payload[REMOTE_PAYLOAD_MAX];
     ssize_t written;
 
@@ -520,6 +522,7 @@ int remote_sender_run(char **arguments) {
         attempt.request.server.starttls > STARTTLS_REQUIRED) {
         return 1;
     }
+    attempt.reply.outcome = DELIVERY_DONE;
     attempt.payload =
         (struct qres_cell){payload, fread(payload, 1, sizeof payload, stdin)};
     run_attempt(&attempt, &files);
