@@ -176,6 +176,37 @@ def a_new_alert_tests_a_server_that_was_down(site):
     assert hook.kinds() == ["firing"] * 6
 
 
+def the_most_urgent_retry_is_first(site):
+    hook = Web(503)
+    site.start(*RULE, "--rule", "leak: w:l = 1 priority 5", *hook.options)
+    for is_new in False, True:
+        hook.status = 503
+        site.report(1, range(5 * is_new, 5 * is_new + 5))
+        site.wait(3 * MINUTE)
+        site.write(f"w,d={is_new} l=1")
+        site.wait(3 * MINUTE)
+        hook.accepted.clear()
+        hook.status = 200
+        if is_new:
+            site.report(1, ["new"])
+            site.wait(3, 1)
+        else:
+            site.wait(5 * MINUTE)
+        rules = [each["rule"] for each in hook.accepted if each["kind"] == "firing"]
+        assert rules == ["leak"] + ["low"] * (5 + is_new), rules
+
+
+def a_refused_urgent_message_holds_up_no_retry(site):
+    hook = Web(500)
+    site.start(*RULE, "--rule", "leak: w:l = 1 priority 5", *hook.options)
+    site.report(1, range(5))
+    site.write("w l=1")
+    site.wait(MINUTE)
+    hook.status = lambda body: 500 if body.get("rule") == "leak" else 200
+    site.wait(2 * MINUTE)
+    assert hook.kinds() == ["firing"] * 5, hook.kinds()
+
+
 def a_refusal_holds_up_no_other_message_or_recipient(site):
     mail = Mail(site, ["nobody", "b"], {"RCPT TO:<nobody": "550 5.1.1 Unknown"})
     hooks = [Web(lambda body, x=x: x if "bad" in body["series"] else 200)
@@ -384,10 +415,13 @@ CONFIRMATIONS = (
     '{"ok":true,"result":{"ok":false,"text":"<html>"}}',  # Telegram, Uptime Kuma
     '{"id":25,"message":"{\\"ok\\":false}","extras":{"ok":false}}',  # Gotify, ntfy
     "<?xml version='1.0'?>\n<TwilioResponse><Body>a</Body></TwilioResponse>",
+    '{"success":true,"data":{"success":false}}',
     "<PublishResponse/>")
 REFUSALS = (
     '{"ok":false,"error":"not_in_channel s3cret"}',
     '\ufeff {\n "error": {"ok": true},\n "ok" : false,\n "log": "' + 5000 * "x" + '"}',
+    '{"message":{"text":"' + 200000 * "x" + '"},"ok":false}',
+    '{"success":false,"quotaRemaining":0,"error":"Out of quota"}',  # Textbelt
     "OK (not found)",
     "Webhook message delivery failed with error: Microsoft Teams endpoint returned")
 PAGES = (
@@ -491,6 +525,8 @@ CASES = [
     recipients_share_the_delay_of_a_refused_login,
     waiting_alerts_share_the_delay_of_a_webhook,
     a_new_alert_tests_a_server_that_was_down,
+    the_most_urgent_retry_is_first,
+    a_refused_urgent_message_holds_up_no_retry,
     a_refusal_holds_up_no_other_message_or_recipient,
     a_failing_target_is_reported_once_across_restarts,
     a_report_follows_its_target_through_edits,

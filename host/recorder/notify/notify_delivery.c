@@ -269,7 +269,8 @@ static void settle_failure(const struct notify_attempt *attempt) {
     if (add_strike(attempt)) {
         give_up(target, attempt->entry, attempt->reason);
     } else {
-        if (!progress->is_extra || progress->due_ms == 0) {
+        if (!progress->is_extra ||
+            progress->due_ms <= target->notifier->now_ms) {
             progress->due_ms = target->notifier->now_ms +
                                choose_retry_ms(target->config.type, progress);
         }
@@ -401,6 +402,48 @@ static void start_attempt(struct notifier_target *target,
     notify_file_append(&target->notifier->file);
 }
 
+static bool is_next_in_order(const struct notifier_target *target,
+                             const struct notify_entry *entry) {
+    const struct notify_entry *earlier;
+
+    if (!is_among(target, entry->waiting & ~entry->running) ||
+        target_report_is_held(target, entry)) {
+        return false;
+    }
+    earlier = notify_entry_earlier(entry, target->lane);
+    return earlier == NULL || (target->config.type->keeps_order &&
+                               is_among(target, earlier->running));
+}
+
+/*
+ * The entry with which to test a failing target before `entry`: the one that
+ * has been due longest in the highest priority. NULL if none is more urgent.
+ */
+static struct notify_entry *find_more_urgent(struct notifier_target *target,
+                                             struct notify_entry *entry) {
+    const struct notify_queue *queue = &target->notifier->queue;
+    const size_t lane = target->lane;
+    struct notify_entry *found = entry;
+
+    for (size_t i = 0; i < queue->flows.count; i++) {
+        const struct notify_flow *flow = queue->flows.items[i];
+
+        for (struct notify_entry *each = flow->shares[lane].waiting.first;
+             each != NULL && flow->priority > entry->flow->priority &&
+             flow->priority >= found->flow->priority;
+             each = each->progress[lane].link.next) {
+            if ((flow->priority > found->flow->priority ||
+                 each->progress[lane].due_ms < found->progress[lane].due_ms) &&
+                each->progress[lane].strikes == 0 &&
+                is_next_in_order(target, each) &&
+                !grouping_holds(target, each)) {
+                found = each;
+            }
+        }
+    }
+    return found != entry ? found : NULL;
+}
+
 static void expedite_once(struct notifier_target *target,
                           struct notify_entry *entry) {
     struct notify_entry *earlier;
@@ -412,6 +455,11 @@ static void expedite_once(struct notifier_target *target,
         (entry->progress[target->lane].due_ms != 0 ||
          backoff_is_down(target)) &&
         backoff_take_extra(target)) {
+        struct notify_entry *urgent = find_more_urgent(target, entry);
+
+        if (urgent != NULL) {
+            urgent->progress[target->lane].is_extra = true;
+        }
         entry->progress[target->lane].is_extra = true;
         target->due_ms = 0;
     }
@@ -436,19 +484,6 @@ void notifier_target_expedite(struct notifier_target *target,
     }
 }
 
-static bool is_next_in_order(const struct notifier_target *target,
-                             const struct notify_entry *entry) {
-    const struct notify_entry *earlier;
-
-    if (!is_among(target, entry->waiting & ~entry->running) ||
-        target_report_is_held(target, entry)) {
-        return false;
-    }
-    earlier = notify_entry_earlier(entry, target->lane);
-    return earlier == NULL || (target->config.type->keeps_order &&
-                               is_among(target, earlier->running));
-}
-
 /* A rejected entry keeps its own schedule while it holds up a later state. */
 static bool is_doomed(const struct notifier_target *target,
                       const struct notify_entry *entry) {
@@ -462,6 +497,10 @@ static bool is_due(const struct notifier_target *target,
     const struct notify_progress *progress = &entry->progress[target->lane];
     const struct target_type *type = target->config.type;
 
+    /* A more urgent attempt first shows whether the server is back. */
+    if (progress->is_extra && type->backs_off && target->attempts != NULL) {
+        return target->attempts->entry->flow->priority <= entry->flow->priority;
+    }
     if (progress->is_extra || backoff_is_down(target)) {
         return progress->is_extra;
     }
@@ -536,6 +575,18 @@ static bool has_room(const struct notifier_target *target) {
            !backoff_awaits_login(target);
 }
 
+/* The server may refuse only the urgent one, so `retry` follows out of turn. */
+static void start_probe(struct notifier_target *target,
+                        struct notify_entry *retry) {
+    struct notify_entry *urgent = find_more_urgent(target, retry);
+    const bool was_paused = target->resume_ms > target->failed_ms;
+
+    retry->progress[target->lane].is_extra =
+        urgent != NULL && !was_paused &&
+        target->backoff.scope == FAILURE_OF_UNKNOWN;
+    start_attempt(target, urgent != NULL ? urgent : retry);
+}
+
 /* Returns the time of the next retry among the entries that it has examined. */
 static uint64_t start_attempts(struct notifier_target *target) {
     bool backs_off = target->config.type->backs_off;
@@ -560,10 +611,11 @@ static uint64_t start_attempts(struct notifier_target *target) {
     /* A target that is down gets one retry at a time, however many wait. */
     due_ms = retry->progress[target->lane].due_ms;
     if (due_ms <= now_ms && target->probe_ms <= now_ms) {
-        start_attempt(target, retry);
         if (backs_off) {
+            start_probe(target, retry);
             return UINT64_MAX; /* its failure sets the delay */
         }
+        start_attempt(target, retry);
         target->probe_ms = now_ms + NOTIFY_RETRY_MIN_MS;
     }
     if (backs_off && !backoff_is_down(target)) {
