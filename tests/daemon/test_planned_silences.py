@@ -192,6 +192,20 @@ def a_doubtful_request_is_refused(site):
     assert (silence["from_ms"], silence["until_ms"]) == (at(10), at(70))
 
 
+def a_mistyped_selector_is_refused(site):
+    site.begin(WARM)
+    site.send(1, "k,d=a temp=-5", "k,d=b door=0")
+    for _ in range(2):
+        for selector, problem in (("kk", "no known stream"), ("k:tmep", "no such field"),
+                                  ("k{d=c}", "tags"), ("k:temp{d=b}", "tags")):
+            answer = post(site, "/api/v1/silences", f"selector={selector}&for=1h")
+            assert answer.status == 400 and problem in answer.text, answer.text
+        for selector in "k", "k:temp", "k{d=b}", "k:temp{d=a}", "k{d=c*}", "new*":
+            plan(site, 10, 20, selector=selector)
+        site.stop()
+        site.begin(WARM)
+
+
 CASES = [
     a_silence_lasts_from_its_start_to_its_end,
     the_whole_site_is_silent_and_overlaps_count,
@@ -202,6 +216,7 @@ CASES = [
     a_silence_can_be_cancelled_or_ended_early,
     a_limited_token_silences_only_its_streams,
     a_doubtful_request_is_refused,
+    a_mistyped_selector_is_refused,
 ]
 
 if __name__ == "__main__":

@@ -178,6 +178,9 @@ test("a silence is planned in the page's time zone, covers an alert and is ended
       await press(dialog, "Plan silence");
       await shows(dialog.getByRole("alert"), "without a condition");
       await isAccessible(page);
+      await dialog.getByLabel("Stream, or selector").fill("kitchen:tmep");
+      await press(dialog, "Plan silence");
+      await shows(dialog.getByRole("alert"), /Not planned.*no such field/);
       await dialog.getByLabel("Stream, or selector").fill("kitchen:temp");
       await press(dialog, "Plan silence");
       await shows(planned, /kitchen:temp.*UTC\+09:00.*night/s);

@@ -46,7 +46,8 @@ static const struct alert_mark *find_silence(const struct alert_marks *marks,
          i++) {
         const struct alert_mark *mark = &marks->items[i];
 
-        if (mark->plan != NULL && silence_plan_covers(mark->plan, marks, key)) {
+        if (mark->plan != NULL && mark->plan->terms.start_s <= wall_clock_s() &&
+            silence_plan_match(mark->plan, marks, key) == PLAN_SERIES) {
             found = choose_longer(found, mark);
         }
     }

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "scope.h"
-#include "wall_clock.h"
 
 /* Unlike the pattern of a selector, it also matches the device itself. */
 static const char every_field[] = {PATTERN_ANY, '\0'};
@@ -87,9 +86,9 @@ static const char *find_fields(struct silence_plan *plan, const char *state,
     return plan->fields.items[number];
 }
 
-bool silence_plan_covers(struct silence_plan *plan,
-                         const struct alert_marks *marks,
-                         const struct alert_key *key) {
+enum plan_match silence_plan_match(struct silence_plan *plan,
+                                   const struct alert_marks *marks,
+                                   const struct alert_key *key) {
     const char *device = incident_find_device(key->series);
     const struct qres_cell field = {(const uint8_t *)key->series,
                                     (size_t)(device - key->series)};
@@ -98,20 +97,21 @@ bool silence_plan_covers(struct silence_plan *plan,
     struct qres_cell device_class = qres_cell_of("");
     const char *pattern;
 
-    if (plan->terms.start_s > wall_clock_s()) {
-        return false;
-    }
     /* The recorder's own failures belong to no series and no scope. */
     if (alert_is_failure(key->kind)) {
         return plan->terms.selector[0] == '\0' &&
-               !scope_is_limited(plan->terms.scope);
+                       !scope_is_limited(plan->terms.scope)
+                   ? PLAN_SERIES
+                   : PLAN_NOTHING;
     }
     pattern = find_fields(plan, marks->state, key->stream);
     if (pattern == NULL || !name_pattern_matches(pattern, field)) {
-        return false;
+        return pattern == NULL ? PLAN_NOTHING : PLAN_STREAM;
     }
     if (plan->selector.has_class && marks->names != NULL) {
         device_class = marks->find_class(marks->names, key->stream, tags);
     }
-    return series_selector_has_device(&plan->selector, tags, device_class);
+    return series_selector_has_device(&plan->selector, tags, device_class)
+               ? PLAN_SERIES
+               : PLAN_FIELD;
 }

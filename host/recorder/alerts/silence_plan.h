@@ -35,9 +35,12 @@ struct silence_plan *silence_plan_create(const struct silence_terms *terms,
 /* Accepts NULL. */
 void silence_plan_free(struct silence_plan *plan);
 
-/* Whether it has begun, and selects the key. */
-bool silence_plan_covers(struct silence_plan *plan,
-                         const struct alert_marks *marks,
-                         const struct alert_key *key);
+/* How much of a key a plan selects. */
+enum plan_match { PLAN_NOTHING, PLAN_STREAM, PLAN_FIELD, PLAN_SERIES };
+
+/* It ignores the start. */
+enum plan_match silence_plan_match(struct silence_plan *plan,
+                                   const struct alert_marks *marks,
+                                   const struct alert_key *key);
 
 #endif

@@ -5,6 +5,7 @@
  */
 #include <inttypes.h>
 
+#include "behaviour_table.h"
 #include "protocol_http.h"
 #include "recorder_daemon_private.h"
 #include "setting_keys.h"
@@ -193,6 +194,66 @@ bool web_covers_silence(const struct web_call *call,
            strcmp(scope, mark->plan->terms.scope) == 0;
 }
 
+static bool has_wildcard(const struct series_selector *selector) {
+    bool is_found = strchr(selector->target, PATTERN_ANY) != NULL;
+
+    for (size_t i = 0; i < selector->tag_count; i++) {
+        is_found |= strchr(selector->tags[i].pattern, PATTERN_ANY) != NULL;
+    }
+    return is_found;
+}
+
+struct plan_search {
+    struct silence_plan *plan;
+    const struct alert_marks *marks;
+    enum plan_match best;
+};
+
+static void match_plan(void *context, struct alert *alert) {
+    struct plan_search *search = context;
+    enum plan_match match =
+        silence_plan_match(search->plan, search->marks, &alert->key);
+
+    search->best = match > search->best ? match : search->best;
+}
+
+/* What the selector names that the recorder does not know; or NULL. */
+static const char *find_unknown_part(struct hook *hook,
+                                     struct silence_plan *plan) {
+    static const char *const parts[] = {
+        [PLAN_NOTHING] = "no known stream has that name",
+        [PLAN_STREAM] = "the stream has no such field",
+        [PLAN_FIELD] = "no known series has those tags",
+        [PLAN_SERIES] = NULL};
+    const struct behaviour_set *known = hook->behaviours;
+    struct plan_search search = {plan, &hook->alerts.marks, PLAN_NOTHING};
+    char label[SERIES_LABEL_SIZE] = "";
+
+    /* A new recorder has only future series, and a full one has unknown ones. */
+    if (plan->terms.selector[0] == '\0' || has_wildcard(&plan->selector) ||
+        known->budget.count == 0 || known->budget.count >= known->budget.max) {
+        return NULL;
+    }
+    for (size_t i = 0; i < known->tables.count; i++) {
+        const struct behaviour_table *table = known->tables.items[i];
+        struct alert model = {.key = {ALERT_RULE, table->stream, ""}};
+
+        match_plan(&search, &model);
+        model.key.series = label;
+        for (size_t k = 0;
+             k < table->entries.count && search.best != PLAN_SERIES; k++) {
+            const struct behaviour_entry *entry = &table->entries.items[k];
+
+            (void)series_name_label(name_table_at(&table->fields, entry->field),
+                                    name_table_at(&table->keys, entry->device),
+                                    label);
+            match_plan(&search, &model);
+        }
+    }
+    alert_list_visit_active(&hook->alerts.list, match_plan, &search);
+    return parts[search.best];
+}
+
 /* An `end_s` of 0 ends the silence `id`, and any other plans a new one. */
 static void save_plan(const struct web_call *call,
                       const struct silence_terms *terms, int64_t end_s,
@@ -202,10 +263,17 @@ static void save_plan(const struct web_call *call,
     char text[4 * ALERT_TEXT_SIZE];
 
     if (change == NULL ||
-        (change->added.plan = silence_plan_create(terms, &remedy)) == NULL) {
-        (void)snprintf(text, sizeof text, "invalid selector: %s", remedy);
+        (change->added.plan = silence_plan_create(terms, &remedy)) == NULL ||
+        (end_s != 0 &&
+         (remedy = find_unknown_part(call->web->config.hook,
+                                     change->added.plan)) != NULL)) {
+        (void)snprintf(text, sizeof text, "invalid selector: %s%s", remedy,
+                       change != NULL && change->added.plan != NULL
+                           ? "; check the spelling, or add a * to a name to "
+                             "cover series that have not reported yet"
+                           : "");
         http_refuse(call->exchange, 400, "invalid", text);
-        free(change);
+        mark_change_free(change);
         return;
     }
     change->added.kind = MARK_SILENCED;
