@@ -272,6 +272,33 @@ def retention_deletions_and_backups_apply(node):
     assert stored(node)["freezer"] == 4
 
 
+def a_restore_of_rows_includes_their_alerts(node):
+    def restore(*words):
+        done = run_program("qres", "restore", "--state", node.state, copy, *words)
+        assert done.returncode == 0, done.stderr
+        return done.stderr
+
+    copy = node.folder / "copy"
+    server = Influx(node, *RULES)
+    thaw(server, "f,d=a", "f,d=b")
+    batteries(server, 3, 5, 90)
+    server.stop()
+    assert run_program("qres", "backup", "--state", node.state, copy).returncode == 0
+    server = Influx(node, *RULES)
+    values(node.state, 'DROP MEASUREMENT f; DELETE FROM "@alerts"')
+    server.stop()
+    server = Influx(node, *RULES)
+    assert "2 past alert(s)" in restore("f")
+    assert stored(node) == {"freezer": 2}
+    assert "3 past alert(s)" in restore("@alerts")
+    server.stop()
+    shutil.rmtree(node.state)
+    node.state.mkdir()
+    assert "5 past alert(s)" in restore("--from", "2020-01-01")
+    assert "alert" not in restore("--from", "2020-01-01")
+    assert stored(node) == {"freezer": 2, "battery": 3}
+
+
 def alerts_do_not_depend_on_the_stream(node):
     obstacle = node.state / "archive/@alerts"
     obstacle.parent.mkdir(parents=True)
@@ -299,4 +326,5 @@ if __name__ == "__main__":
                    a_scope_limits_the_history,
                    a_drop_discards_the_past_alerts,
                    retention_deletions_and_backups_apply,
+                   a_restore_of_rows_includes_their_alerts,
                    alerts_do_not_depend_on_the_stream]))

@@ -132,7 +132,7 @@ static enum exit_code report_restored_rows(const struct row_restore *restore,
         say("database not found in the backup: %.80s", restore->database);
         return EXIT_CODE_USAGE;
     }
-    if (count_matches(restore) == 0) {
+    if (count_matches(restore) == 0 && restore->alert_count == 0) {
         say("%s: no rows match; `qres query --state BACKUP` lists its streams",
             options->operands[0]);
         return EXIT_CODE_NO;
@@ -144,6 +144,10 @@ static enum exit_code report_restored_rows(const struct row_restore *restore,
                       " rollup(s) were present and are unchanged\n",
                       restore->row_count, restore->hour_count,
                       restore->present_count, restore->present_hour_count);
+    }
+    if (!options->quiet && restore->alert_count != 0) {
+        visible_print(stderr, "restored %" PRIu64 " past alert(s)\n",
+                      restore->alert_count);
     }
     (void)path_match(restore->state, "forward/*/cursor", &cursors);
     if (cursors.count != 0 && restore->unmerged_count != 0) {

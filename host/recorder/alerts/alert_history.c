@@ -12,10 +12,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "row_batch.h"
+#include "row_delivery.h"
 #include "segment_list.h"
-#include "series_log.h"
-#include "series_store.h"
 #include "state_file.h"
 #include "state_paths.h"
 #include "stream_delete.h"
@@ -23,7 +21,6 @@
 
 #define ROW_FIELD_MAX   16
 #define ROW_TIME_MAX_S  (INT64_MAX / SERIES_SECOND_NS - 1)
-#define ROW_BATCH_SIZE  ((size_t)4 << 20)
 #define PURGE_PERIOD_MS 1000 /* maintenance purges the rest */
 
 /* ---- rows --------------------------------------------------------------- */
@@ -117,6 +114,7 @@ static void add_incident_fields(struct history_row *row,
     incident_describe(alert, &row->report);
     add_row_text(row, "columns", row->columns);
     add_row_text(row, "kinds", row->kinds);
+    add_row_field(row, "is_alarm", value_of_boolean(incident_is_alarm(alert)));
     add_row_field(row, "is_late",
                   value_of_boolean(incident->state == INCIDENT_LATE));
     add_row_number(row, "worst", qres_cell_of(row->report.worst));
@@ -159,38 +157,9 @@ struct history_pass {
     struct name_table dropped; /* by the present run of `dropped` lines */
     struct name_table ids;     /* of the past alerts so far */
     struct u32_array counts;   /* of those with each identifier */
-    struct row_batch batch;
+    struct row_delivery delivery;
     struct fault *fault;
 };
-
-/* The rows pass through no log, and the journal waits for no compaction. */
-static int store_history_batch(struct history_pass *pass) {
-    struct shared_log_record record = {.kind = SHARED_LOG_NUMBERED,
-                                       .name = ALERT_STREAM};
-    struct fault *fault = pass->fault;
-    struct segment_list list = {0};
-    struct qres_buffer bytes = {0};
-    struct series_log log = {0};
-
-    if (pass->batch.block.row_count != 0 &&
-        fault_code(fault, row_batch_encode(&pass->batch, &bytes)) == QRES_OK &&
-        segment_list_lock(&list, pass->state, ALERT_STREAM, false, fault) ==
-            QRES_OK) {
-        record.payload = qres_buffer_view(&bytes);
-        record.position = list.end_sequence > list.tombstones.floor
-                              ? list.end_sequence
-                              : list.tombstones.floor;
-        if (series_log_add(&log, &record, fault) == QRES_OK) {
-            (void)series_store_logged(
-                &list, series_log_find(&log, ALERT_STREAM), fault);
-        }
-    }
-    series_log_free(&log);
-    segment_list_free(&list);
-    qres_buffer_free(&bytes);
-    row_batch_free(&pass->batch);
-    return fault->result;
-}
 
 void alert_row_tag(struct qres_cell key, const char *name,
                    char out[ALERT_TEXT_SIZE]) {
@@ -224,7 +193,7 @@ static int delete_dropped_rows(struct history_pass *pass) {
     if (pass->dropped.count == 0) {
         return QRES_OK;
     }
-    RETURN_IF_ERROR(store_history_batch(pass));
+    RETURN_IF_ERROR(row_delivery_close(&pass->delivery, pass->fault));
     if (series_store_exists(pass->state, ALERT_STREAM)) {
         /* The journal must not wait for the end of a backup. */
         lock = state_file_lock(STATE_PATH(DELETION_LOCK_PATH, pass->state),
@@ -290,11 +259,9 @@ static int add_past_alert(struct history_pass *pass, const struct alert *alert,
         point.key = (struct qres_cell){row.key, row.key_size};
         point.fields = row.fields;
         point.field_count = row.field_count;
-        RETURN_IF_ERROR(row_batch_put(&pass->batch, &point, pass->fault));
+        return row_delivery_put(&pass->delivery, &point, pass->fault);
     }
-    return numbered_block_size(&pass->batch.block) < ROW_BATCH_SIZE
-               ? QRES_OK
-               : store_history_batch(pass);
+    return QRES_OK;
 }
 
 static int note_name(struct name_table *names, const char *name) {
@@ -356,13 +323,14 @@ static int store_records(struct history_pass *pass, struct qres_cell file,
             *has_stored |= is_new || pass->marked.count != 0;
         }
     }
-    RETURN_IF_ERROR(delete_dropped_rows(pass));
-    return store_history_batch(pass);
+    return delete_dropped_rows(pass);
 }
 
 int alert_history_store(const char *state, struct qres_cell file,
                         struct history_result *result) {
-    struct history_pass pass = {.state = state, .fault = &result->fault};
+    struct history_pass pass = {.state = state,
+                                .delivery = {state, ALERT_STREAM},
+                                .fault = &result->fault};
     size_t stored_size = 0;
 
     if (fault_code(pass.fault, survey_journal(&pass, file, &stored_size,
@@ -372,7 +340,7 @@ int alert_history_store(const char *state, struct qres_cell file,
         (void)fault_code(pass.fault, store_records(&pass, file, stored_size,
                                                    &result->has_stored));
     }
-    row_batch_free(&pass.batch);
+    (void)row_delivery_close(&pass.delivery, pass.fault);
     ARRAY_FREE(&pass.counts);
     name_table_free(&pass.ids);
     name_table_free(&pass.dropped);

@@ -37,6 +37,7 @@ struct stream_restore {
     struct row_restore *all;
     const struct database_catalog *databases; /* of the backup */
     const char *stream;                       /* in the backup */
+    struct name_table *chosen; /* the streams so far, whose alerts return */
     struct stream_owner owner;
     char target[STREAM_NAME_SIZE]; /* "" until there is something to restore */
     int rollup_lock;               /* of the target; or -1 */
@@ -89,6 +90,7 @@ bool row_restore_needs(const void *restore, const char *path) {
 
     if (row_restore_measurement(path, name)) {
         return (chosen->measurement == NULL ||
+                strcmp(name, ALERT_STREAM) == 0 ||
                 strcmp(name, chosen->measurement) == 0) &&
                !backup_path_is(path, "*/*/*_0.rollup") &&
                (!backup_path_is(path, "*/*/*") ||
@@ -399,6 +401,21 @@ static int find_live_keys(struct series_restore *series, int64_t time_ns,
     return QRES_OK;
 }
 
+static bool is_chosen_alert(const struct stream_restore *work,
+                            const struct series_row *row) {
+    const struct row_restore *all = work->all;
+    struct series_key_reader reader;
+
+    if (all->measurement != NULL ? strcmp(all->measurement, ALERT_STREAM) == 0
+                                 : all->database == NULL) {
+        return true;
+    }
+    return name_table_find(
+               work->chosen,
+               series_key_value(&reader, row->key, qres_cell_of("stream"))) !=
+           NAME_NONE;
+}
+
 static int deliver_missing_rows(struct stream_restore *work,
                                 struct series_restore *series) {
     struct row_restore *all = work->all;
@@ -425,7 +442,13 @@ static int deliver_missing_rows(struct stream_restore *work,
     RETURN_IF_ERROR(series_scan_next(series->live, &series->next_live, fault));
     while (row != NULL) {
         RETURN_IF_ERROR(find_live_keys(series, row->time_ns, fault));
-        if (take_live_row(series, row)) {
+        if (strcmp(work->stream, ALERT_STREAM) == 0) {
+            if (is_chosen_alert(work, row) && !take_live_row(series, row)) {
+                RETURN_IF_ERROR(
+                    row_delivery_put(&series->delivery, row, fault));
+                all->alert_count++;
+            }
+        } else if (take_live_row(series, row)) {
             all->present_count++;
         } else if (skip_expired_hour(work, row->key, row->time_ns)) {
             work->skipped_row_count++;
@@ -795,40 +818,42 @@ static int restore_stream(struct stream_restore *work) {
     return work->fault->result;
 }
 
-/* `database` is NULL for all streams and "" for shared ones. Counts them. */
-static size_t restore_streams_of(struct row_restore *restore,
-                                 const struct database_catalog *databases,
-                                 const char *database, struct fault *fault) {
+/* Restores the streams of `database`: all if it is NULL, shared ones for "". */
+static void restore_streams_of(const struct stream_restore *model,
+                               const char *database) {
+    const char *source = model->all->source;
     struct dir_list streams;
     const char *stream;
-    size_t count = 0;
 
-    (void)archive_open_streams(&streams, restore->source, fault);
-    while (fault->result == QRES_OK &&
+    (void)archive_open_streams(&streams, source, model->fault);
+    while (model->fault->result == QRES_OK &&
            (stream = dir_list_next(&streams)) != NULL) {
         struct fault cause = {0};
-        struct stream_restore work = {
-            restore,           databases,          stream,
-            .rollup_lock = -1, .skipped = NO_SPAN, .fault = &cause};
+        struct stream_restore work = *model;
 
+        work.stream = stream;
+        work.fault = &cause;
         if (stream_name_is_ordinary(stream) &&
-            stream_owner_read(restore->source, stream, &work.owner, &cause) ==
-                QRES_OK &&
-            (database == NULL || strcmp(database, work.owner.database) == 0)) {
-            count++;
-            (void)restore_stream(&work);
+            stream_owner_read(source, stream, &work.owner, &cause) == QRES_OK &&
+            (database == NULL || strcmp(database, work.owner.database) == 0) &&
+            restore_stream(&work) == QRES_OK &&
+            name_table_add(work.chosen, qres_cell_of(stream)) == NAME_NONE) {
+            (void)fault_memory(&cause);
         }
         if (cause.result != QRES_OK) {
-            (void)fault_set(fault, cause.result, "%.48s: %s", stream,
+            (void)fault_set(model->fault, cause.result, "%.48s: %s", stream,
                             cause.reason);
         }
     }
     dir_list_close(&streams);
-    return count;
 }
 
 int row_restore_run(struct row_restore *restore, struct fault *fault) {
     struct database_catalog databases;
+    struct name_table chosen = {0};
+    struct stream_restore work = {
+        restore,           &databases,         ALERT_STREAM,  &chosen,
+        .rollup_lock = -1, .skipped = NO_SPAN, .fault = fault};
     const char *database = restore->database;
     bool has_database;
 
@@ -838,11 +863,18 @@ int row_restore_run(struct row_restore *restore, struct fault *fault) {
         database == NULL || database_find(&databases, database) != NULL;
     restore->has_database |= has_database;
     /* These are the streams that a deletion in that database reaches. */
-    if (has_database &&
-        restore_streams_of(restore, &databases, database, fault) == 0 &&
-        restore->measurement != NULL) {
-        (void)restore_streams_of(restore, &databases, "", fault);
+    if (has_database) {
+        restore_streams_of(&work, database);
     }
+    if (has_database && chosen.count == 0 && restore->measurement != NULL) {
+        restore_streams_of(&work, "");
+    }
+    if (has_database && fault->result == QRES_OK &&
+        series_store_exists(restore->source, ALERT_STREAM)) {
+        memcpy(work.target, ALERT_STREAM, sizeof ALERT_STREAM);
+        (void)restore_stream(&work);
+    }
+    name_table_free(&chosen);
     database_catalog_free(&databases);
     return fault->result;
 }

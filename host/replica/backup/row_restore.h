@@ -26,6 +26,7 @@ struct row_restore {
     uint64_t present_count;  /* rows that were not missing */
     uint64_t hour_count;     /* of retained rollups, for each set of tags */
     uint64_t present_hour_count;
+    uint64_t alert_count;   /* past alerts that were missing */
     uint64_t skipped_count; /* rows and hours; `warn` has reported them */
 };
 

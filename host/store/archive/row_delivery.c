@@ -21,6 +21,7 @@
 #include "series_log.h"
 
 #define DELIVERY_BATCH_SIZE ((size_t)64 << 10)
+#define SEGMENT_BATCH_SIZE  ((size_t)4 << 20)
 #define OWN_LOG_SIZE        ((size_t)3 << 20) /* starts a checkpoint */
 #define ROWS_TIMEOUT_S      600
 #define NOTICE_TIMEOUT_S    30
@@ -309,14 +310,47 @@ static int deliver_body(struct row_delivery *delivery, struct qres_cell body,
                      delivery->stream);
 }
 
-static int deliver_batch(struct row_delivery *delivery, struct fault *fault) {
-    struct qres_buffer body = {0};
-    int result = qres_buffer_put(&body, delivery->stream,
-                                 strlen(delivery->stream) + 1) == QRES_OK &&
-                         row_batch_encode(&delivery->batch, &body) == QRES_OK
-                     ? deliver_body(delivery, qres_buffer_view(&body), fault)
-                     : QRES_E_MEMORY;
+/* Only a restore waits for a compaction; the journal of alerts retries. */
+static int store_alert_segment(const struct row_delivery *delivery,
+                               struct qres_cell batch, struct fault *fault) {
+    struct shared_log_record record = {
+        .kind = SHARED_LOG_NUMBERED, .name = ALERT_STREAM, .payload = batch};
+    struct segment_list list;
+    struct series_log log = {0};
 
+    if (segment_list_lock(&list, delivery->state, ALERT_STREAM,
+                          delivery->is_restore, fault) == QRES_OK) {
+        record.position = list.end_sequence > list.tombstones.floor
+                              ? list.end_sequence
+                              : list.tombstones.floor;
+        if (series_log_add(&log, &record, fault) == QRES_OK) {
+            (void)series_store_logged(
+                &list, series_log_find(&log, ALERT_STREAM), fault);
+        }
+    }
+    series_log_free(&log);
+    segment_list_free(&list);
+    return fault->result;
+}
+
+static bool is_for_alerts(const struct row_delivery *delivery) {
+    return strcmp(delivery->stream, ALERT_STREAM) == 0;
+}
+
+static int deliver_batch(struct row_delivery *delivery, struct fault *fault) {
+    const size_t name_size = strlen(delivery->stream) + 1;
+    struct qres_buffer body = {0};
+    int result = QRES_E_MEMORY;
+
+    if (qres_buffer_put(&body, delivery->stream, name_size) == QRES_OK &&
+        row_batch_encode(&delivery->batch, &body) == QRES_OK) {
+        const struct qres_cell bytes = qres_buffer_view(&body);
+
+        result = is_for_alerts(delivery)
+                     ? store_alert_segment(
+                           delivery, qres_cell_after(bytes, name_size), fault)
+                     : deliver_body(delivery, bytes, fault);
+    }
     qres_buffer_free(&body);
     row_batch_free(&delivery->batch);
     return fault_code(fault, result);
@@ -327,7 +361,9 @@ int row_delivery_put(struct row_delivery *delivery,
     QRES_ASSERT((delivery->is_restore || series_row_can_merge(row)) &&
                 fault->result == QRES_OK);
     RETURN_IF_ERROR(row_batch_put(&delivery->batch, row, fault));
-    return numbered_block_size(&delivery->batch.block) < DELIVERY_BATCH_SIZE
+    return numbered_block_size(&delivery->batch.block) <
+                   (is_for_alerts(delivery) ? SEGMENT_BATCH_SIZE
+                                            : DELIVERY_BATCH_SIZE)
                ? QRES_OK
                : deliver_batch(delivery, fault);
 }

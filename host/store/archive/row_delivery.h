@@ -4,6 +4,7 @@
  * Module: store/archive. Spec: spec/continuous.md 1. Only the holder of a
  * stream's claim numbers its rows. So batches go to a running recorder, and
  * without one this process takes the claim and writes a log of its own.
+ * ALERT_STREAM has neither: each of its batches becomes a segment at once.
  */
 #ifndef QRES_HOST_ROW_DELIVERY_H
 #define QRES_HOST_ROW_DELIVERY_H
