@@ -132,3 +132,23 @@ test("the list knows what it has discarded, also after compaction, and the expor
     assert.match(lines[1], new RegExp(`Alerts before ${new Date(1000 * (first + 1)).toISOString().slice(0, 16).replace("T", " ")}`));
   }, { at: busy.address, timezoneId: "UTC" });
 });
+
+test("a leak is an alarm, which precedes a firing rule, on every page and in the export", async (t) => {
+  const house = new Recorder();
+  t.after(() => house.end());
+  await house.start("--influx", "yes", "--rule", "warm: z:temp > -15");
+  const send = (body) => fetch(`${house.address}write`, { method: "POST", body });
+  const options = { at: house.address, timezoneId: "UTC" };
+  await send("z temp=0\nsink,id=a leak=true\nhall,id=b smoke=true");
+  await send("hall,id=b smoke=false");
+  await until(async () => (await house.ask("/api/v1/alerts/history")).rows.some(({ is_alarm }) => is_alarm));
+  await visit("overview", (page) => shows(page.locator("main"), /Alarm.*Rule firing/s), options);
+  await visit("health", async (page) => {
+    const rows = (name) => page.getByRole("region", { name, exact: true }).locator("tbody tr");
+    await shows(rows("Active alerts").first(), /Alarm.*leak detected/s);
+    await shows(rows("Past alerts").first(), /Alarm.*smoke detected/s);
+    assert.equal((await exportAlerts(page)).filter((line) => line.includes(",Alarm,")).length, 2);
+    await rows("Active alerts").first().getByRole("link").first().click();
+    await shows(page.locator("main"), /Alarm.*leak detected/s);
+  }, options);
+});

@@ -184,6 +184,7 @@ export interface Incident extends Omit<Alert, "kind" | "series"> {
   device: string | null;
   columns: string[];
   kinds: string[];
+  is_alarm?: boolean;
   is_late: boolean;
   other_worst?: number | null;
   worst_column?: string | null;
@@ -203,7 +204,7 @@ export interface Alerts {
 }
 
 /** A row of the stream of past alerts. It omits the tags and fields that it lacks. */
-export interface PastAlert extends Pick<Incident, "start_ms" | "end_ms" | "text" | "worst" | "other_worst" | "worst_column"> {
+export interface PastAlert extends Pick<Incident, "start_ms" | "end_ms" | "text" | "is_alarm" | "worst" | "other_worst" | "worst_column"> {
   id: string;
   kind: string;
   stream?: string;
@@ -389,6 +390,12 @@ const NODE = {
   members: [{ serial: 0, detail: { links: [0] } }],
   places: [{ column: "" }],
 };
+
+/** The recorder lists the reading that raised an alarm as an anomaly. This gives it the kind `alarm`. */
+export function markAlarms({ alerts, incidents = [] }: Pick<Alerts, "alerts" | "incidents">): Alert[] {
+  const alarms = new Set(incidents.flatMap(({ is_alarm, stream, device, columns, start_ms }) => (is_alarm ? `${stream}\n${columns[0]}${device ?? ""}\n${start_ms}` : [])));
+  return alerts.map((one) => (one.kind === "anomaly" && alarms.has(`${one.stream}\n${one.series}\n${one.start_ms}`) ? { ...one, kind: "alarm" } : one));
+}
 
 /** What pages rely on, of any answer; a recorder may say more, or less. */
 const ANSWER = {

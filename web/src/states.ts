@@ -37,6 +37,7 @@ const FAILING = hollow("Failing", "fault", CROSS);
 const STUCK = solid("Stuck", "fault", BARS);
 
 export const LOOKS = {
+  alarm: solid("Alarm", "fault", TRIANGLE),
   unwritten: hollow("Cannot write", "fault", CROSS),
   rule: solid("Rule firing", "fault", EXCLAMATION),
   unread: hollow("No readings", "fault", SQUARE),

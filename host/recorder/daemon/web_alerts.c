@@ -93,6 +93,7 @@ static void write_incident(struct json *json, const struct alert *alert) {
         }
     }
     json_close(json, ']');
+    json_bool(json, "is_alarm", incident_is_alarm(alert));
     json_bool(json, "is_late", incident->state == INCIDENT_LATE);
     incident_describe(alert, &report);
     write_number(json, "worst", qres_cell_of(report.worst));

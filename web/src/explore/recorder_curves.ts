@@ -3,6 +3,7 @@ import { behaviourOf, isHeld, loadBehaviours } from "../behaviour";
 import { display } from "../display.svelte";
 import { queryAll } from "../health/archive";
 import { keyOf } from "../naming";
+import { markAlarms, type Alerts } from "../recorder";
 import { identifier, request, selection } from "./influxql";
 import { concerns, groupBy, idOf, isOutage, unique } from "./series";
 import type { Alert, Bucket, Curve, CurveRequest, Range, Series } from "./series";
@@ -23,7 +24,7 @@ export async function loadModels(series: Series[], signal: AbortSignal): Promise
 
 export async function loadAlerts(stream: string, { from, to }: Range, signal: AbortSignal): Promise<Alert[]> {
   const filter = stream && `stream=${encodeURIComponent(stream)}&`;
-  return (await request<{ alerts: Alert[] }>(`alerts?${filter}from=${Math.max(from, 0)}&to=${Math.max(to, 1)}`, { signal })).alerts;
+  return markAlarms(await request<Alerts>(`alerts?${filter}from=${Math.max(from, 0)}&to=${Math.max(to, 1)}`, { signal }));
 }
 
 /** Separates incomplete buckets at the ends, so that rollups can answer the rest. */

@@ -5,7 +5,7 @@
   import { request } from "../explore/influxql";
   import Answer from "../marks/Answer.svelte";
   import { responding } from "../members";
-  import type { Alerts, Changes, Said, SensorCheck } from "../recorder";
+  import { markAlarms, type Alerts, type Changes, type Said, type SensorCheck } from "../recorder";
   import { setup } from "../setup/setup.svelte";
   import Storage from "../storage/Storage.svelte";
   import { count, megabytes, percent, some } from "../words";
@@ -49,7 +49,7 @@
   const uncheckedCount = $derived(sensorTable.filter(({ states }) => states.includes("unchecked")).length);
   const origin = $derived(node || said.status.neighbourhood ? "Stream or swarm" : "Stream");
   const past = $derived(
-    groupProblems((history.value?.alerts ?? []).map(fromAlert), showsFindings ? undefined : history.value?.incidents)
+    groupProblems(markAlarms(history.value ?? { alerts: [] }).map(fromAlert), showsFindings ? undefined : history.value?.incidents)
       .filter(({ end }) => end !== undefined)
       .sort((a, b) => b.end! - a.end!)
       .map(alertRow),

@@ -121,8 +121,8 @@ export function fromAlert(alert: Alert): Problem {
   return { ...common, noun, href: seriesLink(stream, series ?? "", period) };
 }
 
-export function fromIncident({ device, columns, kinds, is_late, text, other_worst, worst_column, ...rest }: Incident): Problem {
-  const kind = STATES.find((state) => state !== "storm" && kinds.includes(state)) ?? "storm";
+export function fromIncident({ device, columns, kinds, is_alarm, is_late, text, other_worst, worst_column, ...rest }: Incident): Problem {
+  const kind = is_alarm ? "alarm" : (STATES.find((state) => state !== "storm" && kinds.includes(state)) ?? "storm");
   const column = columns.length === 1 && text.startsWith(`${columns[0]}: `) ? columns[0]! : "";
   const notes = [
     column ? text.slice(column.length + 2) : text,
@@ -139,7 +139,7 @@ export function groupProblems(problems: Problem[], incidents: Incident[] | undef
   const byDevice = groupBy(incidents, ({ stream, node, device }) => `${stream}\n${node ?? ""}\n${device ?? ""}`);
   const isShown = ({ state, stream, node, series, start = 0, end }: Problem): boolean => {
     if (series === undefined) return true;
-    if (state === "anomaly" || state === "storm" || (state === "still" && end !== undefined)) return false;
+    if (state === "alarm" || state === "anomaly" || state === "storm" || (state === "still" && end !== undefined)) return false;
     const [field] = splitSeries(series);
     return !byDevice.get(`${stream}\n${node ?? ""}\n${series.slice(field.length)}`)?.some(
       ({ kinds, columns, start_ms, end_ms }) =>
@@ -241,6 +241,8 @@ export function activeProblems(said: Said): Problem[] {
     ...neighbourProblems(said),
     ...linkProblems(said),
     ...said.alerts.map(fromAlert),
+    // No finding stays active with an alarm.
+    ...(said.incidents ?? []).filter(({ is_alarm }) => is_alarm).map(fromIncident),
   ];
   const unique = new Map(all.map((one) => [[one.state, subjectId(one), one.rule].join("\n"), one]));
   return withoutRepeatedOutages([...unique.values()].sort(byUrgency));

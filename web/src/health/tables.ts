@@ -68,7 +68,7 @@ export function alertRow(problem: Problem): Row {
   const marks = [acknowledged && `\nAcknowledged ${timestamp(acknowledged)}${byToken(acknowledgedBy)}.`, silencedBy && `\nSilenced by ${silencedBy}.`];
   // An active alert shows its marks beside its buttons.
   const cells = [text + (end === undefined ? "" : marks.filter(Boolean).join("")), start ? timestamp(start) : "unknown"];
-  if (end !== undefined) cells.push(state === "anomaly" && end === start ? "one reading" : duration((end - start!) / 1000));
+  if (end !== undefined) cells.push((state === "anomaly" || state === "alarm") && end === start ? "one reading" : duration((end - start!) / 1000));
   const label = alertLabel(problem);
   return { name: subject, detail: originOf(problem), href, states: [state], label, cells, ...(id && end === undefined && { handling: problem }) };
 }

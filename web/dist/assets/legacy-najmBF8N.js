@@ -1,1 +1,0 @@
-import{Zn as e}from"./index-XWUAjnIh.js";e();
