@@ -250,6 +250,23 @@ static void parses_scalars_up_to_their_limits(void **state) {
     assert_string_equal(HEX_TEXT(bytes, 2), "0aff");
 }
 
+static void prints_short_reals_as_printf_does(void **state) {
+    static const double values[] = {0,      -0.0,    20,       -21.3, 0.001,
+                                    0.0004, 999.999, 999.9996, 1000,  1e-30};
+    char found[SCALAR_TEXT_SIZE];
+    char wanted[SCALAR_TEXT_SIZE];
+
+    (void)state;
+    for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
+        int size = snprintf(wanted, sizeof wanted, "%.7g", values[i]);
+
+        assert_int_equal(scalar_put_real(values[i], 15, found), size);
+        assert_string_equal(found, wanted);
+        assert_int_equal(scalar_put_real((float)values[i], 6, found), size);
+        assert_string_equal(found, wanted);
+    }
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -261,5 +278,6 @@ int main(void) {
     ROWS_TEST(&rows, refilling_forgets_removed_keys);
     ROWS_TEST(&rows, interleaves_every_shape);
     ROWS_TEST(&rows, parses_scalars_up_to_their_limits);
+    ROWS_TEST(&rows, prints_short_reals_as_printf_does);
     return rows_run("collections", &rows);
 }

@@ -6,6 +6,7 @@
 #include "base_collections.h"
 
 #include <errno.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -137,7 +138,35 @@ char *scalar_put_hex(const uint8_t *bytes, size_t size, char *out) {
     return out;
 }
 
+/* Most readings have up to three decimals, and printf() is slow. Or 0. */
+static size_t put_short_real(double value, bool is_float, char *out) {
+    const double size = fabs(value);
+    const uint32_t units = size < 1000 ? (uint32_t)(size * 1000 + 0.5) : 0;
+    char *at = signbit(value) ? out + 1 : out;
+
+    if (is_float && units != 0 ? (float)(units / 1000.0) != (float)size
+                               : units / 1000.0 != size) {
+        return 0;
+    }
+    out[0] = '-';
+    at += scalar_put_digits(units / 1000, 1, at);
+    *at++ = '.';
+    at += scalar_put_digits(units % 1000, 3, at);
+    while (at[-1] == '0') {
+        at--;
+    }
+    at -= at[-1] == '.';
+    *at = '\0';
+    return (size_t)(at - out);
+}
+
 size_t scalar_put_real(double value, int least, char out[SCALAR_TEXT_SIZE]) {
+    const size_t short_size =
+        least == 6 || least == 15 ? put_short_real(value, least == 6, out) : 0;
+
+    if (short_size != 0) {
+        return short_size;
+    }
     for (int digits = least;; digits++) {
         int size = snprintf(out, SCALAR_TEXT_SIZE, "%.*g", digits, value);
 

@@ -23,7 +23,8 @@
 #define HISTORY_COST_TICKS  60
 #define HISTORY_DEBT_MAX    (30 * HISTORY_COST_TICKS)
 #define HISTORY_RETRY_TICKS 5
-#define HISTORY_WEAK_TICKS  600 /* for anomalies and storms */
+#define HISTORY_WEAK_TICKS  600  /* for anomalies and storms */
+#define HISTORY_STORM_SIZE  8192 /* bytes of records at once; more will follow */
 #define HISTORY_NOT_DUE     UINT_MAX
 
 static void plan_history(struct alert_store *store, unsigned delay_ticks) {
@@ -87,6 +88,7 @@ void alert_store_put(struct alert_store *store, const struct alert *alert) {
         qres_buffer_put(&store->pending, line, size) != QRES_OK) {
         store->dropped_count++;
     }
+    store->change_count++;
     store->pending_needs_sync |= alert_is_fault(kind);
     if (saved.end_s != ALERT_ACTIVE) {
         plan_history(store, kind == ALERT_ANOMALY || kind == ALERT_STORM
@@ -229,6 +231,7 @@ static void end_silences(struct alert_store *store) {
     struct silenced_alerts silenced = {.marks = &store->marks};
     int64_t now_s = wall_clock_s();
     unsigned count = 0;
+    size_t freed_count = 0;
 
     if (store->on_unsilenced == NULL || store->saving != NULL) {
         return;
@@ -249,8 +252,11 @@ static void end_silences(struct alert_store *store) {
     }
     for (size_t i = 0; i < silenced.found.count; i++) {
         if (alert_marks_cover(&store->marks, silenced.found.items[i]) == NULL) {
-            store->on_unsilenced(store->context, silenced.found.items[i]);
+            silenced.found.items[freed_count++] = silenced.found.items[i];
         }
+    }
+    if (freed_count != 0) {
+        store->on_unsilenced(store->context, silenced.found.items, freed_count);
     }
     ARRAY_FREE(&silenced.found);
 }
@@ -444,6 +450,11 @@ void alert_store_flush(struct alert_store *store, uv_loop_t *loop) {
     if (store->saving != NULL) {
         store->changes = store->saving->next;
         note_marked(store, store->saving);
+    }
+    /* Each update reads the whole journal, so it awaits the end of a storm. */
+    if (store->writing.size >= HISTORY_STORM_SIZE &&
+        store->history_due <= store->ticks + 1) {
+        store->history_due = store->ticks + 2;
     }
     store->is_storing = store->history_due <= store->ticks &&
                         store->history_debt < HISTORY_DEBT_MAX &&

@@ -316,6 +316,7 @@ struct alert_store {
     const char *state; /* directory */
     struct alert_list list;
     int64_t began_s;           /* when a recorder first used `state` */
+    uint64_t change_count;     /* in this run */
     uint64_t dropped_count;    /* changes that found no memory */
     uint64_t incident_count;   /* reported in this run */
     uint32_t incident_version; /* changes when an incident needs new readings */
@@ -340,8 +341,9 @@ struct alert_store {
     struct alert_marks marks;
     struct mark_change *changes; /* that are not durable yet, oldest first */
     struct mark_change *saving;  /* the worker's; or NULL */
-    /* Receives each active alert whose silence ends. If NULL, none ends. */
-    alert_visitor *on_unsilenced;
+    /* Receives the active alerts whose silence ends. If NULL, none ends. */
+    void (*on_unsilenced)(void *context, struct alert *const *alerts,
+                          size_t count);
     void *context;
 };
 

@@ -65,11 +65,14 @@ static void add_words(char *out, size_t out_size, struct qres_cell text) {
 }
 
 static bool is_listed_word(const char *list, struct qres_cell word) {
-    char spaced[24];
+    char spaced[24] = " ";
 
-    return snprintf(spaced, sizeof spaced, " %.*s ", (int)word.size,
-                    (const char *)word.text) < (int)sizeof spaced &&
-           strstr(list, spaced) != NULL;
+    if (word.size + sizeof "  " > sizeof spaced || word.size == 0) {
+        return false;
+    }
+    memcpy(spaced + 1, word.text, word.size);
+    spaced[1 + word.size] = ' ';
+    return strstr(list, spaced) != NULL;
 }
 
 /* Stricter than qres_cell_is_unit(), which also accepts "avg" and "a/b". */

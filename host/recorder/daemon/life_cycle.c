@@ -242,8 +242,7 @@ static bool tick_forwarders(struct recorder *recorder, bool is_stored) {
 }
 
 /* An overdue node has no event, and a pending incident is about to get one. */
-static void on_unsilenced(void *context, struct alert *alert) {
-    struct recorder *recorder = context;
+static void repeat_alert(struct recorder *recorder, const struct alert *alert) {
     const struct alert_key *key = &alert->key;
 
     if (incident_role(&recorder->hook.alerts.list, alert) >=
@@ -269,6 +268,16 @@ static void on_unsilenced(void *context, struct alert *alert) {
                                        alert, .is_repeat = true,
                                        .reach = hook_reach_of(alert)});
     }
+}
+
+static void on_unsilenced(void *context, struct alert *const *alerts,
+                          size_t count) {
+    struct recorder *recorder = context;
+
+    for (size_t i = 0; i < count; i++) {
+        repeat_alert(recorder, alerts[i]);
+    }
+    rule_state_flush(&recorder->rules.state);
 }
 
 static void stop_services(struct recorder *recorder) {

@@ -26,7 +26,7 @@
 #define SLICE_SIZE        ((size_t)512 << 10)
 #define SLICE_LINE_COUNT  10000
 #define SLICE_NEW_STREAMS 32  /* each takes several syncs */
-#define SLICE_EVENT_COUNT 500 /* each costs as much as a hundred lines */
+#define SLICE_EFFORT_MAX  400 /* each unit costs as much as fifty lines */
 #define BULK_SIZE         ((size_t)64 << 10)
 #define WAIT_STEP_MS      100
 #define WAIT_MAX_S        600
@@ -389,6 +389,12 @@ static void put_next_sample(struct web_write *write,
     }
 }
 
+/* Grows with each line of the log, and each change of an alert or a rule. */
+static uint64_t measure_effort(const struct hook *hook) {
+    return log_output_count() + hook->alerts.change_count +
+           (hook->rules != NULL ? hook->rules->state.changed.count / 4 : 0);
+}
+
 /* Counts invalid lines. Returns an error only if a retry may succeed. */
 static int put_lines(struct web_write *write, struct measurement_input *input,
                      struct fault *fault) {
@@ -396,7 +402,7 @@ static int put_lines(struct web_write *write, struct measurement_input *input,
     struct line_protocol *parser = &write->web->ingest.parser;
     size_t start = write->rest.size;
     size_t stream_count = source_set_measurement_count(set);
-    size_t logged_count = log_output_count(); /* includes silenced events */
+    uint64_t effort_end = measure_effort(set->config.hook) + SLICE_EFFORT_MAX;
     struct fault ignored = {0};
 
     parser->known_max = (size_t)set->budget.count + SLICE_LINE_COUNT;
@@ -405,7 +411,7 @@ static int put_lines(struct web_write *write, struct measurement_input *input,
     for (unsigned i = 0;
          write->rest.size != 0 && i < SLICE_LINE_COUNT &&
          start - write->rest.size < SLICE_SIZE &&
-         log_output_count() - logged_count < SLICE_EVENT_COUNT &&
+         measure_effort(set->config.hook) < effort_end &&
          source_set_measurement_count(set) < stream_count + SLICE_NEW_STREAMS;
          i++) {
         struct fault *result = input->is_refused ? &ignored : fault;

@@ -105,7 +105,6 @@ const char *message_format_time(int64_t time_s, char out[MESSAGE_TIME_SIZE]) {
     const time_t time = (time_t)time_s;
     struct tm local;
 
-    tzset();
     if (localtime_r(&time, &local) == NULL ||
         strftime(out, PIECE_SIZE, "%a %d %b %H:%M %Z", &local) == 0) {
         (void)snprintf(out, PIECE_SIZE, "%s", UTC_TEXT(time_s, SECOND));

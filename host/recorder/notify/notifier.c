@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "base_platform.h"
 #include "grouping.h"
@@ -530,7 +531,7 @@ static void adopt_alert(void *context, struct alert *alert) {
     } else if (entry == NULL && store->on_unsilenced != NULL &&
                (notifier->repeat_s != 0 || targets != 0) &&
                !adopt_old_event(notifier, alert, targets)) {
-        store->on_unsilenced(store->context, alert);
+        store->on_unsilenced(store->context, &alert, 1);
     }
 }
 
@@ -574,6 +575,7 @@ static void advance_clock(struct notifier *notifier) {
 }
 
 void notifier_tick(struct notifier *notifier) {
+    tzset(); /* too slow for each message */
     advance_clock(notifier);
     if (notifier->now_ms >= notifier->due_ms) {
         notifier_schedule(notifier);
@@ -651,7 +653,7 @@ static void on_notifier_timer(uv_timer_t *timer) {
     if (is_stopping && (running == 0 || monotonic_ms() >= notifier->stop_ms)) {
         close_targets(notifier);
     } else if (!uv_is_active((uv_handle_t *)timer)) {
-        sleep_until(notifier, due_ms,
+        sleep_until(notifier, file->image.size != 0 ? 0 : due_ms,
                     running != 0 || file->is_stale || file->is_syncing);
     }
 }

@@ -115,7 +115,7 @@ void notifier_open(struct notifier *notifier, const struct settings *settings,
                    struct hook *hook);
 /* Starts delivering. */
 void notifier_start(struct notifier *notifier);
-/* Once a second: notices a step of the clock. */
+/* Once a second: notices a step of the clock, or a new time zone. */
 void notifier_tick(struct notifier *notifier);
 /* Whether the start of an active alert was queued, also in an earlier run. */
 bool notifier_has_reported(struct notifier *notifier,

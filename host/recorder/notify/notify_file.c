@@ -17,9 +17,10 @@
 
 #define QUEUE_PATH(file, slot)                                                 \
     STATE_PATH("%s/alerts/queue-%u", (file)->state, slot)
-#define SLOT_COUNT       64
-#define COMPACTION_SIZE  131072
-#define REWRITE_RETRY_MS 5000
+#define SLOT_COUNT        64
+#define COMPACTION_SIZE   131072
+#define REWRITE_RETRY_MS  5000
+#define SLICE_ENTRY_COUNT 4000
 
 static int lock_slot(const struct notify_file *file, unsigned slot,
                      struct fault *fault) {
@@ -66,14 +67,24 @@ static int claim_slot(struct notify_file *file, struct fault *fault) {
                      SLOT_COUNT);
 }
 
-static void rewrite_queue(struct notify_file *file) {
-    struct qres_buffer *text = &file->queue->records;
+/* Moves the queue's `records` to the end of `out`. */
+static void take_records(struct notify_queue *queue, struct qres_buffer *out) {
+    queue->lacks_records |= qres_buffer_put(out, queue->records.data,
+                                            queue->records.size) != QRES_OK;
+    queue->records.size = 0;
+}
+
+static void write_image(struct notify_file *file) {
+    struct qres_buffer *text = &file->image;
     struct fault fault = {0};
 
+    if (file->queue->lacks_records ||
+        qres_buffer_put(text, file->tail.data, file->tail.size) != QRES_OK) {
+        (void)fault_memory(&fault);
+    }
     file->is_stale =
+        fault.result != QRES_OK ||
         (file->path == NULL && claim_slot(file, &fault) != QRES_OK) ||
-        fault_code(&fault, notify_print_queue(file->queue, file->owner)) !=
-            QRES_OK ||
         state_file_write(file->path, 0, qres_buffer_view(text), &fault) !=
             QRES_OK;
     if (file->is_stale && !file->has_warned) {
@@ -85,6 +96,30 @@ static void rewrite_queue(struct notify_file *file) {
     file->retry_ms = file->is_stale ? monotonic_ms() + REWRITE_RETRY_MS : 0;
     file->size = file->compacted_size = text->size;
     qres_buffer_free(text);
+    qres_buffer_free(&file->tail);
+    qres_buffer_free(&file->queue->records);
+}
+
+/*
+ * Entries may change between the calls. Each record sets values, so repeating
+ * all changes after the entries yields the latest ones.
+ */
+static void continue_rewrite(struct notify_file *file) {
+    if (file->image.size == 0) {
+        notify_print_start(file->queue, file->owner);
+    }
+    notify_print_entries(file->queue, SLICE_ENTRY_COUNT);
+    take_records(file->queue, &file->image);
+    if (file->queue->unprinted == NULL || file->queue->lacks_records) {
+        write_image(file);
+    }
+}
+
+static void rewrite_queue(struct notify_file *file) {
+    file->image.size = file->tail.size = 0;
+    do {
+        continue_rewrite(file);
+    } while (file->image.size != 0);
 }
 
 /* Returns whether the file belongs to this recorder. */
@@ -179,6 +214,9 @@ void notify_file_append(struct notify_file *file) {
         (void)close(fd);
     }
     file->size += records->size;
+    if (file->image.size != 0) {
+        take_records(file->queue, &file->tail);
+    }
     records->size = 0;
     if (file->is_stale) {
         notify_file_repair(file);
@@ -222,10 +260,10 @@ static void discard_if_outdated(const struct notify_file *file) {
 
 void notify_file_maintain(struct notify_file *file, uv_loop_t *loop) {
     notify_file_append(file);
-    if (file->is_stale
-            ? monotonic_ms() >= file->retry_ms
-            : file->size > COMPACTION_SIZE + 2 * file->compacted_size) {
-        rewrite_queue(file);
+    if (file->is_stale) {
+        notify_file_repair(file);
+    } else if (file->size > COMPACTION_SIZE + 2 * file->compacted_size) {
+        continue_rewrite(file);
     }
     discard_if_outdated(file);
     start_sync(file, loop);
@@ -249,4 +287,6 @@ void notify_file_close(struct notify_file *file) {
         (void)close(file->lock);
     }
     free(file->path);
+    qres_buffer_free(&file->image);
+    qres_buffer_free(&file->tail);
 }

@@ -227,7 +227,7 @@ struct notify_entry *notify_queue_add(struct notify_queue *queue,
     }
     latest = find_latest(queue, model->subject);
     entry->flow = flow;
-    entry->number = queue->last != NULL ? queue->last->number + 1 : 0;
+    entry->number = queue->next_number++;
     entry->previous = queue->last;
     *(queue->last != NULL ? &queue->last->next : &queue->first) = entry;
     queue->last = entry;
@@ -283,6 +283,9 @@ void notify_queue_set_running(struct notify_entry *entry, size_t lane,
 void notify_queue_remove(struct notify_queue *queue,
                          struct notify_entry *entry) {
     notify_queue_set_waiting(queue, entry, 0);
+    if (queue->unprinted == entry) {
+        queue->unprinted = entry->next;
+    }
     if (entry->earlier != NULL) {
         set_later(queue, entry->earlier, entry->later);
         entry->earlier->next_latest = entry->next_latest;

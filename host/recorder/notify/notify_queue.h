@@ -186,6 +186,10 @@ struct notify_queue {
     struct hash_table history_index;
     struct qres_buffer records; /* the changes that its file lacks */
     bool lacks_records;         /* for want of memory */
+    uint64_t next_number;
+    /* The entries that a new file still lacks: from this one, to that number. */
+    struct notify_entry *unprinted;
+    uint64_t unprinted_end;
 };
 
 static inline bool notify_entry_is_alert(const struct notify_entry *entry) {
@@ -262,8 +266,8 @@ unsigned notify_route_heirs(const struct notify_queue *queue,
 
 /* ==== Records (notify_records.c) ========================================== */
 
-/* Replaces the queue's `records` by a whole file. 0 or QRES_E_MEMORY. */
-int notify_print_queue(struct notify_queue *queue, uint64_t owner);
+/* Replaces the queue's `records` by the start of a file, without entries. */
+void notify_print_start(struct notify_queue *queue, uint64_t owner);
 /* Each appends lines to them, or sets `lacks_records`. */
 void notify_print_lane(struct notify_queue *queue, size_t lane);
 void notify_print_budget(struct notify_queue *queue, size_t lane);
@@ -275,6 +279,8 @@ void notify_print_state(struct notify_queue *queue,
                         const struct notify_entry *entry);
 void notify_print_attempt(struct notify_queue *queue,
                           const struct notify_entry *entry, size_t lane);
+/* The next of the entries that the queue had at notify_print_start(). */
+void notify_print_entries(struct notify_queue *queue, size_t count_max);
 /* `absorbed` is the serial of an entry that no longer waits for it; or 0. */
 void notify_print_tally(struct notify_queue *queue,
                         const struct notify_entry *entry, size_t lane,
@@ -302,8 +308,10 @@ struct notify_file {
     uint64_t size;
     uint64_t compacted_size;
     uint64_t retry_ms;
-    bool is_stale;       /* it lacks changes */
-    bool has_neighbours; /* the queues of other recorders, at the start */
+    struct qres_buffer image; /* of the next file, while it is being printed */
+    struct qres_buffer tail;  /* the changes since that began */
+    bool is_stale;            /* it lacks changes */
+    bool has_neighbours;      /* the queues of other recorders, at the start */
     bool has_warned;
     bool needs_sync;
     bool is_syncing;
@@ -317,7 +325,10 @@ void notify_file_open(struct notify_file *file);
 void notify_file_append(struct notify_file *file);
 /* After a failed write or sync: replaces the file, now or at the next retry. */
 void notify_file_repair(struct notify_file *file);
-/* Appends, starts a sync, and replaces the file if it is stale or large. */
+/*
+ * Appends, starts a sync, and replaces the file if it is stale or large. For a
+ * long queue, that takes further calls while `image` is not empty.
+ */
 void notify_file_maintain(struct notify_file *file, uv_loop_t *loop);
 /* After the loop has ended. */
 void notify_file_close(struct notify_file *file);

@@ -205,7 +205,7 @@ static uint64_t sum_digests(const struct notify_queue *queue) {
     return sum;
 }
 
-int notify_print_queue(struct notify_queue *queue, uint64_t owner) {
+void notify_print_start(struct notify_queue *queue, uint64_t owner) {
     queue->records.size = 0;
     queue->lacks_records = false;
     PRINT(queue, OWNER, {owner, sum_digests(queue)});
@@ -216,8 +216,19 @@ int notify_print_queue(struct notify_queue *queue, uint64_t owner) {
     for (size_t i = 0; i < queue->histories.count; i++) {
         notify_print_history(queue, &queue->histories.items[i]);
     }
-    for (const struct notify_entry *entry = queue->first; entry != NULL;
-         entry = entry->next) {
+    queue->unprinted = queue->first;
+    queue->unprinted_end = queue->next_number;
+}
+
+void notify_print_entries(struct notify_queue *queue, size_t count_max) {
+    for (; count_max != 0 && queue->unprinted != NULL; count_max--) {
+        const struct notify_entry *entry = queue->unprinted;
+
+        if (entry->number >= queue->unprinted_end) {
+            queue->unprinted = NULL;
+            return;
+        }
+        queue->unprinted = entry->next;
         notify_print_entry(queue, entry);
         for (size_t i = 0; i < queue->lane_count; i++) {
             if (entry->progress[i].attempts != 0 ||
@@ -229,7 +240,6 @@ int notify_print_queue(struct notify_queue *queue, uint64_t owner) {
             }
         }
     }
-    return queue->lacks_records ? QRES_E_MEMORY : QRES_OK;
 }
 
 /* ---- reading ------------------------------------------------------------ */

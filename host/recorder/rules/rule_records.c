@@ -24,9 +24,14 @@ static void print_record(struct rule_state *state, const char *kind,
     size_t size = 0;
 
     for (size_t i = 0; i < count; i++) {
-        size += (size_t)snprintf(line + size, sizeof line - size, "\t%" PRId64,
-                                 numbers[i]);
+        const uint64_t bits = (uint64_t)numbers[i];
+
+        size =
+            (size_t)(stpcpy(line + size, numbers[i] < 0 ? "\t-" : "\t") - line);
+        size +=
+            scalar_put_digits(numbers[i] < 0 ? -bits : bits, 1, line + size);
     }
+    line[size] = '\0';
     state->needs_rewrite |=
         state_file_print(&state->records, "%s%s%s%s\n", kind, line,
                          text != NULL ? "\t" : "",

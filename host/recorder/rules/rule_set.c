@@ -17,6 +17,7 @@
 #define LOADING_MAX_S    60 /* restored rules wait so long for newer values */
 #define DOWNTIME_MIN_S   60 /* a shorter one counts as listening */
 #define LOSS_INTERVAL_S  10
+#define SLICE_CHANGES    200 /* of series by time, before input has its turn */
 #define SERIES_USUAL_MAX 100000 /* files can exceed a smaller max-series */
 #define RUNNING_NOTE_S   3600   /* bounds the downtime after a crash */
 
@@ -34,6 +35,24 @@ static void on_check(uv_check_t *check) {
     rule_set_flush(check->data);
 }
 
+static bool is_slice_full(const struct rule_set *set) {
+    return set->state.changed.count >= SLICE_CHANGES && !set->has_input_ended;
+}
+
+static void on_idle(uv_idle_t *idle) {
+    struct rule_set *set = idle->data;
+    const int64_t now_s = wall_clock_s();
+
+    rule_set_flush(set);
+    while (set->ticked_count < set->state.series.count && !is_slice_full(set)) {
+        rule_series_tick(set, &set->state.series.items[set->ticked_count++],
+                         now_s);
+    }
+    if (set->ticked_count >= set->state.series.count) {
+        (void)uv_idle_stop(idle);
+    }
+}
+
 /* ---- changes from outside ----------------------------------------------- */
 
 void rule_set_repeat(struct rule_set *set, const struct alert_key *key) {
@@ -42,12 +61,15 @@ void rule_set_repeat(struct rule_set *set, const struct alert_key *key) {
     if (series != NULL && key->node == 0) {
         rule_readings_notify(set, series, 0, "");
     } else if (series != NULL) {
+        if (series->is_reported) {
+            rule_state_touch(&set->state, series);
+        }
         series->is_reported = false;
         series->quota.count = 0;
-        rule_state_touch(&set->state, series);
-        rule_series_tick(set, series, wall_clock_s());
+        if (!is_slice_full(set)) { /* or else the next tick sends it */
+            rule_series_tick(set, series, wall_clock_s());
+        }
     }
-    rule_state_flush(&set->state);
 }
 
 void rule_set_note_connection(struct rule_set *set) {
@@ -314,7 +336,8 @@ void rule_set_start(struct rule_set *set, const struct string_array *streams) {
         return;
     }
     set->is_started = true;
-    set->check.data = set;
+    set->check.data = set->idle.data = set;
+    (void)uv_idle_init(set->hook->loop, &set->idle);
     (void)uv_check_init(set->hook->loop, &set->check);
     (void)uv_check_start(&set->check, on_check);
     rule_scan_start(set, streams);
@@ -427,7 +450,12 @@ void rule_set_tick(struct rule_set *set, enum rule_input input) {
             rule_series_retire(set, series, end);
             must_sweep = true;
         }
-        rule_series_tick(set, series, now_s);
+        if (!is_slice_full(set)) {
+            rule_series_tick(set, series, now_s);
+        } else if (!uv_is_active((uv_handle_t *)&set->idle)) {
+            set->ticked_count = i;
+            (void)uv_idle_start(&set->idle, on_idle);
+        }
     }
     rule_late_tick(set, now_s);
     if (must_sweep) {
@@ -456,6 +484,7 @@ void rule_set_stop(struct rule_set *set) {
         rule_batch_resume(set, 0);
         warn_of_problems(set);
         uv_close((uv_handle_t *)&set->check, NULL);
+        uv_close((uv_handle_t *)&set->idle, NULL);
         rule_scan_stop(set);
     }
 }

@@ -340,6 +340,8 @@ struct rule_set {
     struct qres_buffer unquoted_name;
 
     uv_check_t check;
+    uv_idle_t idle;      /* active while a tick has series left */
+    size_t ticked_count; /* of series, by that tick */
     bool is_started;
     bool
         lacks_rules; /* some are unknown, so their series are kept as foreign */
@@ -402,7 +404,7 @@ void rule_set_stop(struct rule_set *set);
 /* After the loop has ended. */
 void rule_set_close(struct rule_set *set);
 
-/* Sends the event of an active alert again. */
+/* Sends the event of an active alert again. Flush the state afterwards. */
 void rule_set_repeat(struct rule_set *set, const struct alert_key *key);
 /* From now on, a retained value can be newer than the last row. */
 void rule_set_note_connection(struct rule_set *set);
