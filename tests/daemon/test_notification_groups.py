@@ -281,7 +281,7 @@ def a_webhook_gets_the_leak_before_the_batteries(node):
         site.hook.status = 200
         site.wait(11 * MINUTE, HOUR)
         rules = [each["rule"] for each in site.posts if each["stream"] == "k"]
-        assert len(rules) == 41 and "wet" in rules[:3], rules
+        assert len(rules) == 41 and rules[0] == "wet", rules
 
 
 def a_shared_message_names_every_rule(node):

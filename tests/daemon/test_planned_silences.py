@@ -192,11 +192,24 @@ def a_doubtful_request_is_refused(site):
     assert (silence["from_ms"], silence["until_ms"]) == (at(10), at(70))
 
 
+def timers_send_more_alerts_than_one_turn_has_room_for(site):
+    def count_firings(second):
+        while site.now_s < NOON + second:
+            site.advance(site.now_s + 1)
+        return site.log.count("is firing")
+
+    site.start("--rule", "gone: k:temp no data for 1m")
+    site.write("\n".join(f"k,d={i} temp=5" for i in range(700)))
+    assert count_firings(59) == 0 and count_firings(90) == 700
+    plan(site, 1, 2, site="yes")
+    assert count_firings(119) == 700 and count_firings(122) == 1400
+
+
 def a_mistyped_selector_is_refused(site):
     site.begin(WARM)
     site.send(1, "k,d=a temp=-5", "k,d=b door=0")
     for _ in range(2):
-        for selector, problem in (("kk", "no known stream"), ("k:tmep", "no such field"),
+        for selector, problem in (("kk", "known stream"), ("k:tmep", "no such field"),
                                   ("k{d=c}", "tags"), ("k:temp{d=b}", "tags")):
             answer = post(site, "/api/v1/silences", f"selector={selector}&for=1h")
             assert answer.status == 400 and problem in answer.text, answer.text
@@ -216,6 +229,7 @@ CASES = [
     a_silence_can_be_cancelled_or_ended_early,
     a_limited_token_silences_only_its_streams,
     a_doubtful_request_is_refused,
+    timers_send_more_alerts_than_one_turn_has_room_for,
     a_mistyped_selector_is_refused,
 ]
 

@@ -21,7 +21,9 @@ static size_t load_and_save(struct string_array *lines) {
     (void)notify_records_load(&queue, lines);
     count = queue.waiting_count;
     string_array_free(lines);
-    FUZZ_REQUIRE(notify_print_queue(&queue, 1) == QRES_OK);
+    notify_print_start(&queue, 1);
+    notify_print_entries(&queue, SIZE_MAX);
+    FUZZ_REQUIRE(!queue.lacks_records);
     FUZZ_REQUIRE(checked_lines_parse(&queue.records, lines) == QRES_OK);
     notify_queue_clear(&queue);
     FUZZ_REQUIRE(queue.count == 0 && queue.waiting_count == 0 &&

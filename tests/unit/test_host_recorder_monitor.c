@@ -58,7 +58,7 @@ static void begin(void) {
                     .put_hour = on_hour},
         .now_s = START_S,
         .seed = 1};
-    hook_add_listener(&own.hook, on_event, NULL);
+    own.hook.on_event = on_event;
 }
 
 static void end(void) {

@@ -299,7 +299,8 @@ static void findings_never_displace_a_rule(void **state) {
         hook_pass(&own.hook, "silent", STATE_PATH("%u", i), "");
     }
     assert_int_equal(own.notifier.queue.count, NOTIFY_ENTRY_MAX);
-    assert_string_equal(own.notifier.queue.first->notification.text, "warm");
+    assert_string_equal(own.notifier.queue.entries.first->notification.text,
+                        "warm");
     notify_queue_clear(&own.notifier.queue);
     end();
 }
@@ -387,10 +388,10 @@ static void new_events_cause_no_look_at_waiting_entries(void **state) {
     begin("");
     raise_rule("a", 0, "firing", 0);
     pass(0);
-    first = own.notifier.queue.first;
+    first = own.notifier.queue.entries.first;
     assert_int_equal(own.first.attempt_count, 1);
     /* Only another look at it could notice this. */
-    own.notifier.queue.first->progress[0].is_extra = true;
+    own.notifier.queue.entries.first->progress[0].is_extra = true;
     own.first.hangs = true;
     for (unsigned i = 1; i <= 50; i++) {
         raise_rule("a", 0, "firing", i);
@@ -398,6 +399,44 @@ static void new_events_cause_no_look_at_waiting_entries(void **state) {
     }
     assert_int_equal(own.first.attempt_count, 1 + 50);
     assert_int_equal(first->progress[0].attempts, 1);
+    end();
+}
+
+static void queue_may_change_while_its_file_is_replaced(void **state) {
+    struct notify_queue *queue = &own.notifier.queue;
+    struct notify_file *file = &own.notifier.file;
+    struct notify_queue saved = {.lane_count = 2};
+    struct string_array lines = {0};
+    const struct notify_entry *copy;
+
+    (void)state;
+    begin("");
+    for (unsigned i = 0; i < 4010; i++) {
+        raise_rule("a", 0, "firing", i);
+    }
+    notify_file_maintain(file, &own.loop);
+    assert_non_null(queue->unprinted);
+    notifier_set_waiting(&own.notifier, queue->unprinted, 0);
+    notifier_set_waiting(&own.notifier, queue->entries.first, 1);
+    notifier_set_waiting(&own.notifier, queue->entries.last, 2);
+    raise_rule("a", 0, "recovered", 4000); /* removes the next one */
+    raise_rule("a", 0, "recovered", 1);
+    notify_file_maintain(file, &own.loop);
+    assert_true(file->size == file->compacted_size);
+    memcpy(saved.lanes, queue->lanes, sizeof saved.lanes);
+    assert_int_equal(checked_lines_read(file->path, &lines, &(struct fault){0}),
+                     0);
+    (void)notify_records_load(&saved, &lines);
+    assert_int_equal(saved.count, queue->count);
+    copy = saved.entries.first;
+    for (const struct notify_entry *entry = queue->entries.first; entry != NULL;
+         entry = entry->order.next, copy = copy->order.next) {
+        assert_true(copy->serial == entry->serial &&
+                    copy->waiting == entry->waiting);
+    }
+    string_array_free(&lines);
+    notify_queue_clear(&saved);
+    notify_queue_clear(queue);
     end();
 }
 
@@ -539,6 +578,7 @@ int main(void) {
     ROWS_TEST(&rows, largest_rule_pays_for_a_full_queue);
     ROWS_TEST(&rows, later_losses_get_a_second_report);
     ROWS_TEST(&rows, new_events_cause_no_look_at_waiting_entries);
+    ROWS_TEST(&rows, queue_may_change_while_its_file_is_replaced);
     ROWS_TEST(&rows, corrected_address_inherits_the_backlog);
     ROWS_TEST(&rows, reminders_last_as_long_as_the_alert);
     ROWS_TEST(&rows, rejected_state_waits_for_a_repair);

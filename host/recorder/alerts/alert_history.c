@@ -23,6 +23,8 @@
 #define ROW_TIME_MAX_S  (INT64_MAX / SERIES_SECOND_NS - 1)
 #define PURGE_PERIOD_MS 1000 /* maintenance purges the rest */
 
+#define ID_CELL(id) ((struct qres_cell){(uint8_t *)&(uint64_t){id}, 8})
+
 /* ---- rows --------------------------------------------------------------- */
 
 struct history_row {
@@ -216,9 +218,7 @@ static int delete_dropped_rows(struct history_pass *pass) {
 /* Its place among the alerts with its key that began in the same second. */
 static int place_alert(struct history_pass *pass, const struct alert *alert,
                        int64_t *time_ns) {
-    uint64_t id = alert_id(alert);
-    uint32_t number = name_table_add(
-        &pass->ids, (struct qres_cell){(const uint8_t *)&id, sizeof id});
+    uint32_t number = name_table_add(&pass->ids, ID_CELL(alert_id(alert)));
     int64_t start_s = llabs(alert->start_s) <= ROW_TIME_MAX_S ? alert->start_s
                       : alert->start_s < 0                    ? -ROW_TIME_MAX_S
                                                               : ROW_TIME_MAX_S;
@@ -238,20 +238,13 @@ static int place_alert(struct history_pass *pass, const struct alert *alert,
     return QRES_OK;
 }
 
-static bool is_marked(const struct history_pass *pass,
-                      const struct alert *alert) {
-    char id[17];
-
-    (void)snprintf(id, sizeof id, "%016" PRIx64, alert_id(alert));
-    return name_table_find(&pass->marked, qres_cell_of(id)) != NAME_NONE;
-}
-
 static int add_past_alert(struct history_pass *pass, const struct alert *alert,
                           bool is_new) {
     struct series_row point = {.has_own_time = true, .is_point = true};
 
     RETURN_IF_ERROR(place_alert(pass, alert, &point.time_ns));
-    if (is_new || is_marked(pass, alert)) {
+    if (is_new ||
+        name_table_find(&pass->marked, ID_CELL(alert_id(alert))) != NAME_NONE) {
         struct history_row row = {0};
 
         add_alert_tags(&row, alert);
@@ -262,13 +255,6 @@ static int add_past_alert(struct history_pass *pass, const struct alert *alert,
         return row_delivery_put(&pass->delivery, &point, pass->fault);
     }
     return QRES_OK;
-}
-
-static int note_name(struct name_table *names, const char *name) {
-    return name == NULL ||
-                   name_table_add(names, qres_cell_of(name)) != NAME_NONE
-               ? QRES_OK
-               : QRES_E_MEMORY;
 }
 
 /* Finds the part that is stored, and what must be stored again. */
@@ -289,9 +275,12 @@ static int survey_journal(struct history_pass *pass, struct qres_cell file,
         } else if ((rest = alert_line_rest(line, JOURNAL_DISCARDED)) != NULL &&
                    *stored_size == 0) {
             (void)scalar_parse_integer(rest, 0, ALERT_TIME_MAX_S, lost_s);
+        } else if ((rest = alert_line_rest(line, JOURNAL_MARKED)) != NULL &&
+                   name_table_add(&pass->marked,
+                                  ID_CELL(strtoull(rest, NULL, 16))) ==
+                       NAME_NONE) {
+            return QRES_E_MEMORY;
         }
-        RETURN_IF_ERROR(
-            note_name(&pass->marked, alert_line_rest(line, JOURNAL_MARKED)));
     }
     return QRES_OK;
 }
@@ -304,14 +293,17 @@ static int store_records(struct history_pass *pass, struct qres_cell file,
     for (size_t at = 0; at < file.size;) {
         bool is_new = at >= stored_size;
         struct alert alert;
+        const char *rest;
 
         if (!alert_journal_line(file, &at, line)) {
             continue;
         }
-        if (is_new) {
-            RETURN_IF_ERROR(note_name(&pass->dropped,
-                                      alert_line_rest(line, JOURNAL_DROPPED)));
-            *has_stored |= pass->dropped.count != 0;
+        if (is_new && (rest = alert_line_rest(line, JOURNAL_DROPPED)) != NULL) {
+            *has_stored = true;
+            if (name_table_add(&pass->dropped, qres_cell_of(rest)) ==
+                NAME_NONE) {
+                return QRES_E_MEMORY;
+            }
         }
         if (excursions_parse(line, &excursions) || !alert_parse(line, &alert)) {
             continue;
@@ -328,9 +320,10 @@ static int store_records(struct history_pass *pass, struct qres_cell file,
 
 int alert_history_store(const char *state, struct qres_cell file,
                         struct history_result *result) {
-    struct history_pass pass = {.state = state,
-                                .delivery = {state, ALERT_STREAM},
-                                .fault = &result->fault};
+    struct history_pass pass = {
+        .state = state,
+        .delivery = {.state = state, .stream = ALERT_STREAM},
+        .fault = &result->fault};
     size_t stored_size = 0;
 
     if (fault_code(pass.fault, survey_journal(&pass, file, &stored_size,

@@ -56,6 +56,10 @@ bool alert_journal_line(struct qres_cell file, size_t *at,
             }
             part =
                 phrase_at(file, is_valid && offset < *at ? offset : file.size);
+        } else {
+            for (; qres_cell_byte(file, *at + 1) > '\n'; ++*at) {
+                part.size++;
+            }
         }
         is_valid &= part.size != 0 && part.size < ALERT_RECORD_SIZE - size;
         if (is_valid) {
@@ -243,12 +247,15 @@ static int lock_journal(const char *state) {
 
 bool alert_journal_append(struct alert_journal *journal, const char *state,
                           const struct qres_buffer *records, bool needs_sync) {
-    char *path = STATE_PATH("%s/alerts", state);
     int directory = -1;
     bool is_written;
 
-    if (access(path, F_OK) == 0 ||
-        archive_make_folder(path, &(struct fault){0}) == QRES_OK) {
+    if (records->size == 0) {
+        return true;
+    }
+    if (access(STATE_PATH("%s/alerts", state), F_OK) == 0 ||
+        archive_make_folder(STATE_PATH("%s/alerts", state),
+                            &(struct fault){0}) == QRES_OK) {
         directory = lock_journal(state);
     }
     if (directory < 0) {
@@ -267,10 +274,9 @@ bool alert_journal_is_large(const struct alert_journal *journal) {
 struct history_result alert_journal_store(struct alert_journal *journal,
                                           const char *state) {
     const char *path = STATE_PATH(JOURNAL_PATH, state);
-    bool is_large = journal != NULL && alert_journal_is_large(journal);
+    bool is_large = alert_journal_is_large(journal);
     int directory = lock_journal(state);
     struct history_result result = {0};
-    struct alert_journal own = {0};
     struct qres_buffer file = {0};
     char line[sizeof JOURNAL_STORED + 24];
 
@@ -286,15 +292,14 @@ struct history_result alert_journal_store(struct alert_journal *journal,
         (void)snprintf(line, sizeof line, JOURNAL_STORED "%" PRId64 "\n",
                        result.lost_s);
         if (result.has_stored) {
-            (void)append_locked(journal != NULL ? journal : &own, state,
-                                directory, qres_cell_of(line), false);
+            (void)append_locked(journal, state, directory, qres_cell_of(line),
+                                false);
         }
         if (is_large) {
             compact(journal, path, qres_buffer_view(&file), line);
         }
     }
     (void)close(directory);
-    alert_journal_free(&own);
     qres_buffer_free(&file);
     return result;
 }

@@ -55,6 +55,16 @@ static uint8_t stored_byte(const char *text, size_t at) {
     return text[at] == '\t' || text[at] == '\n' ? ' ' : (uint8_t)text[at];
 }
 
+/* Returns its length. */
+static size_t put_stored(const char *text, char *out) {
+    size_t size = 0;
+
+    while ((out[size] = (char)stored_byte(text, size)) != '\0') {
+        size++;
+    }
+    return size;
+}
+
 size_t alert_format(const struct alert *alert, char out[ALERT_RECORD_SIZE]) {
     const struct incident *incident = &alert->incident;
     const char *const texts[] = {alert->key.stream, alert->key.series,
@@ -73,9 +83,7 @@ size_t alert_format(const struct alert *alert, char out[ALERT_RECORD_SIZE]) {
                             alert->start_s, end, alert->raised_s);
     for (size_t i = 0; i < (is_incident ? 5u : 3u); i++) {
         out[size++] = '\t';
-        for (size_t at = 0; stored_byte(texts[i], at) != 0; at++) {
-            out[size++] = (char)stored_byte(texts[i], at);
-        }
+        size += put_stored(texts[i], out + size);
     }
     if (is_incident) {
         size += (size_t)snprintf(
@@ -266,42 +274,38 @@ struct alert *alert_list_find_id(struct alert_list *list, uint64_t key_id,
     return NULL;
 }
 
+void *alert_pack_strings(size_t size, const char **const *texts, size_t count) {
+    size_t total = size;
+    char *block;
+
+    for (size_t i = 0; i < count; i++) {
+        total += *texts[i] != NULL ? strlen(*texts[i]) + 1 : 0;
+    }
+    block = calloc(1, total);
+    for (size_t i = 0; block != NULL && i < count; i++) {
+        if (*texts[i] != NULL) {
+            *texts[i] = memcpy(block + size, *texts[i], strlen(*texts[i]));
+            size += strlen(*texts[i]) + 1;
+        }
+    }
+    return block;
+}
+
 struct alert *alert_copy(const struct alert *alert) {
     struct alert moved = *alert;
     const char **texts[] = {&moved.key.stream, &moved.key.series, &moved.text,
                             &moved.incident.columns, &moved.incident.faults};
-    size_t count = alert->key.kind == ALERT_INCIDENT ? 5 : 3;
     size_t extra = moved.incident.excursion_count * sizeof(struct excursion);
-    size_t size = sizeof moved + extra;
-    struct alert *copy;
+    struct alert *copy = alert_pack_strings(sizeof moved + extra, texts, 5);
 
-    for (size_t i = 0; i < count; i++) {
-        size += strlen(*texts[i]) + 1;
-    }
-    copy = malloc(size);
     if (copy != NULL) {
-        char *strings = (char *)(copy + 1) + extra;
-
-        if (extra != 0) {
-            moved.incident.excursions =
-                memcpy(copy + 1, moved.incident.excursions, extra);
-        }
-        for (size_t i = 0; i < count; i++, strings += size) {
-            size = strlen(*texts[i]) + 1;
-            *texts[i] = memcpy(strings, *texts[i], size);
-        }
         *copy = moved;
         copy->next = NULL;
+        copy->incident.excursions =
+            extra != 0 ? memcpy(copy + 1, moved.incident.excursions, extra)
+                       : NULL;
     }
     return copy;
-}
-
-static void unlink_alert(struct alert **link) {
-    struct alert *alert = *link;
-
-    QRES_ASSERT(alert != NULL);
-    *link = alert->next;
-    free(alert);
 }
 
 /* A misdated alert must not make all later history seem incomplete. */
@@ -359,10 +363,12 @@ static void enqueue(struct alert_list *list, struct alert *alert) {
         alert, hash_key(&alert->key),
         hash_bytes(alert->key.kind, alert_rule_name(alert)), 0};
     size_t excess = 0;
+    uint32_t rank_max = 0;
 
     for (size_t i = 0; i < queue->count; i++) {
         queue->items[i].rank += queue->items[i].group == added.group;
-        if (queue->items[i].rank > queue->items[excess].rank) {
+        if (queue->items[i].rank > rank_max) {
+            rank_max = queue->items[i].rank;
             excess = i;
         }
     }
@@ -416,7 +422,10 @@ bool alert_list_put(struct alert_list *list, const struct alert *alert) {
         dequeue(queue, copy);
     }
     if (*link != NULL) {
-        unlink_alert(link);
+        struct alert *replaced = *link;
+
+        *link = replaced->next;
+        free(replaced);
         list->active_count--;
         list->incident_count -= is_incident;
     }
@@ -499,18 +508,12 @@ void alert_list_visit_key(struct alert_list *list, const struct alert_key *key,
 
 const char *alert_drop_name(const char *stream, const char *device,
                             char out[2 * ALERT_TEXT_SIZE]) {
-    size_t size = 0;
+    size_t size = put_stored(stream, out);
 
-    for (size_t at = 0; stored_byte(stream, at) != 0; at++) {
-        out[size++] = (char)stored_byte(stream, at);
-    }
     if (device != NULL) {
-        out[size++] = '\t';
-        for (size_t at = 0; stored_byte(device, at) != 0; at++) {
-            out[size++] = (char)stored_byte(device, at);
-        }
+        out[size] = '\t';
+        (void)put_stored(device, out + size + 1);
     }
-    out[size] = '\0';
     return out;
 }
 

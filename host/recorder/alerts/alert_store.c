@@ -24,7 +24,7 @@
 #define HISTORY_DEBT_MAX    (30 * HISTORY_COST_TICKS)
 #define HISTORY_RETRY_TICKS 5
 #define HISTORY_WEAK_TICKS  600  /* for anomalies and storms */
-#define HISTORY_STORM_SIZE  8192 /* bytes of records at once; more will follow */
+#define HISTORY_STORM_SIZE  8192 /* bytes of records at once */
 #define HISTORY_NOT_DUE     UINT_MAX
 
 static void plan_history(struct alert_store *store, unsigned delay_ticks) {
@@ -371,10 +371,9 @@ static void end_expired(void *context, struct alert *alert) {
 static void on_work(uv_work_t *work) {
     struct alert_store *store = work->data;
 
-    store->is_written = store->writing.size == 0 ||
-                        alert_journal_append(
-                            &store->journal, store->state, &store->writing,
-                            store->writing_needs_sync || store->saving != NULL);
+    store->is_written = alert_journal_append(
+        &store->journal, store->state, &store->writing,
+        store->writing_needs_sync || store->saving != NULL);
     if (store->saving != NULL) {
         alert_marks_save(store->state, store->saving);
     }
@@ -476,14 +475,10 @@ static void save_readings(void *context, struct alert *alert) {
 
 void alert_store_close(struct alert_store *store) {
     alert_list_visit_active(&store->list, save_readings, store);
-    if (store->writing.size != 0) {
-        (void)alert_journal_append(&store->journal, store->state,
-                                   &store->writing, store->writing_needs_sync);
-    }
-    if (store->pending.size != 0) {
-        (void)alert_journal_append(&store->journal, store->state,
-                                   &store->pending, store->pending_needs_sync);
-    }
+    (void)alert_journal_append(&store->journal, store->state, &store->writing,
+                               store->writing_needs_sync);
+    (void)alert_journal_append(&store->journal, store->state, &store->pending,
+                               store->pending_needs_sync);
     qres_buffer_free(&store->writing);
     qres_buffer_free(&store->pending);
     while (store->changes != NULL) {

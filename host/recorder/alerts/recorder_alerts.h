@@ -157,6 +157,11 @@ uint64_t alert_id(const struct alert *alert);
 struct qres_cell alert_rule_name(const struct alert *alert);
 /* The worst value that the text of a rule's alert gives; or empty. */
 struct qres_cell alert_worst_text(const struct alert *alert);
+/*
+ * Allocates `size` zeroed bytes, followed by copies of the strings, to which it
+ * points them. It skips those that are NULL. NULL without memory.
+ */
+void *alert_pack_strings(size_t size, const char **const *texts, size_t count);
 /* One allocation holds the copy and its strings. NULL without memory. */
 struct alert *alert_copy(const struct alert *alert);
 
@@ -212,6 +217,9 @@ struct alert_journal {
     uint64_t compacted_size;
 };
 
+/* Forgets the phrases. The journal stays usable. */
+void alert_journal_free(struct alert_journal *journal);
+
 struct history_result {
     int64_t lost_s;  /* alerts that ended up to then were never stored; or 0 */
     bool has_stored; /* the stream has changed */
@@ -220,7 +228,7 @@ struct history_result {
 
 /*
  * Brings the stream ALERT_STREAM up to date with the file, and then compacts
- * the file if that is due and `journal` is not NULL. Blocks.
+ * the file if that is due. Blocks.
  */
 struct history_result alert_journal_store(struct alert_journal *journal,
                                           const char *state);

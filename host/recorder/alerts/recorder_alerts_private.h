@@ -51,12 +51,10 @@ static inline const char *alert_line_rest(const char *line, const char *start) {
 /* Expands the line at `*at`, and moves past it. False if it is invalid. */
 bool alert_journal_line(struct qres_cell file, size_t *at,
                         char line[ALERT_RECORD_SIZE]);
-/* Appends records. Blocks. False on failure. */
+/* Appends records, if there are any. Blocks. False on failure. */
 bool alert_journal_append(struct alert_journal *journal, const char *state,
                           const struct qres_buffer *records, bool needs_sync);
 bool alert_journal_is_large(const struct alert_journal *journal);
-/* Forgets the phrases. The journal stays usable. */
-void alert_journal_free(struct alert_journal *journal);
 
 /* ==== Alert history (alert_history.c) ===================================== */
 

@@ -12,30 +12,20 @@
 /* Unlike the pattern of a selector, it also matches the device itself. */
 static const char every_field[] = {PATTERN_ANY, '\0'};
 
-static const char *append_string(char **end, const char *text) {
-    const char *copy = *end;
-
-    *end = stpcpy(*end, text) + 1;
-    return copy;
-}
-
 struct silence_plan *silence_plan_create(const struct silence_terms *terms,
                                          const char **remedy) {
-    /* Three strings, and the words of the selector. */
-    size_t size = strlen(terms->scope) + strlen(terms->comment) +
-                  2 * strlen(terms->selector) + 3 + 8;
-    struct silence_plan *plan = calloc(1, sizeof *plan + size);
+    struct silence_terms moved = *terms;
+    const char **texts[] = {&moved.scope, &moved.selector, &moved.comment};
+    struct silence_plan *plan = alert_pack_strings(
+        sizeof *plan + strlen(terms->selector) + 8, texts, 3);
     struct word_reader reader = {.at = terms->selector};
 
     if (plan == NULL) {
         *remedy = "out of memory";
         return NULL;
     }
-    reader.out = plan->strings;
-    plan->terms.start_s = terms->start_s;
-    plan->terms.scope = append_string(&reader.out, terms->scope);
-    plan->terms.selector = append_string(&reader.out, terms->selector);
-    plan->terms.comment = append_string(&reader.out, terms->comment);
+    plan->terms = moved;
+    reader.out = plan->words;
     if (terms->selector[0] == '\0') {
         return plan;
     }

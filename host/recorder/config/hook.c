@@ -1,5 +1,5 @@
 /*
- * hook.c: logs events, and passes them to the queue and to listeners.
+ * hook.c: logs events, and passes them to the queue and to a listener.
  *
  * Module: recorder/config.
  */
@@ -65,25 +65,6 @@ void news(const char *format, ...) {
     free(line);
 }
 
-void hook_add_listener(struct hook *hook, hook_event_callback *on_event,
-                       void *context) {
-    size_t i = 0;
-
-    while (i + 1 < HOOK_LISTENER_MAX && hook->listeners[i].on_event != NULL) {
-        i++;
-    }
-    QRES_ASSERT(hook->listeners[i].on_event == NULL);
-    hook->listeners[i] = (struct hook_listener){on_event, context};
-}
-
-void hook_remove_listener(struct hook *hook, const void *context) {
-    for (size_t i = 0; i < HOOK_LISTENER_MAX; i++) {
-        if (hook->listeners[i].context == context) {
-            hook->listeners[i] = (struct hook_listener){0};
-        }
-    }
-}
-
 /* A rule that loses its readings uses the kinds of the sensor check. */
 enum notification_class hook_event_class(const struct hook_event *event) {
     if (event->reach == EVENT_DETAIL) {
@@ -129,21 +110,15 @@ void hook_pass_event(struct hook *hook, struct hook_event event) {
         }
         hook->queue(hook->queue_context, &event);
     }
-    if ((hook->omitted_classes >> hook_event_class(&event) & 1) != 0 ||
+    if (hook->on_event == NULL ||
+        (hook->omitted_classes >> hook_event_class(&event) & 1) != 0 ||
         event.reach == EVENT_LATE || event.reach == EVENT_TALLY ||
         (event.reach == EVENT_ESCALATION &&
          (hook->omitted_classes >> NOTIFY_NOTICE & 1) == 0)) {
         return;
     }
-    for (size_t i = 0; i < HOOK_LISTENER_MAX; i++) {
-        const struct hook_listener *listener = &hook->listeners[i];
-
-        if (listener->on_event != NULL) {
-            listener->on_event(listener->context, event.kind,
-                               hook_name_stream(event.key.stream, usual),
-                               event.text);
-        }
-    }
+    hook->on_event(hook->context, event.kind,
+                   hook_name_stream(event.key.stream, usual), event.text);
 }
 
 void hook_pass(struct hook *hook, const char *kind, const char *stream,

@@ -1,5 +1,5 @@
 /*
- * hook.h: passes events to the notification queue and to listeners.
+ * hook.h: passes events to the notification queue and to a listener.
  *
  * Module: recorder/config.
  */
@@ -16,15 +16,8 @@
 
 #define HOOK_TEXT_SIZE 400 /* of an event; more is cut */
 
-#define HOOK_LISTENER_MAX 4
-
 typedef void hook_event_callback(void *context, const char *kind,
                                  const char *stream, const char *text);
-
-struct hook_listener {
-    hook_event_callback *on_event; /* NULL: unused */
-    void *context;
-};
 
 /* Programs receive every failure at once; people need only some of them. */
 enum event_reach {
@@ -83,14 +76,14 @@ struct hook {
     void (*queue)(void *context, const struct hook_event *event);
     void (*on_queue_unsynced)(void *context); /* a sync of its file failed */
     void *queue_context;
-    const char *queue_path;   /* of its file; or NULL */
-    unsigned omitted_classes; /* that the listeners do not receive */
-    struct hook_listener listeners[HOOK_LISTENER_MAX];
+    const char *queue_path;        /* of its file; or NULL */
+    unsigned omitted_classes;      /* that the listener does not receive */
+    hook_event_callback *on_event; /* the listener; or NULL */
     /* Called by hook_tell_written(); or NULL. */
     void (*has_written)(void *context);
     /* Called when a command has changed the state directory; or NULL. */
     void (*on_notice)(void *context);
-    void *context;
+    void *context; /* of those three */
     struct hook_quotas {
         struct hook_quota device_events;
         struct hook_quota anomalies;
@@ -127,11 +120,6 @@ struct hook {
     bool (*report_rule)(struct rule_set *rules, const struct alert_key *key,
                         struct rule_report *report);
 };
-
-/* Passes every event to `on_event`, until its context is removed. */
-void hook_add_listener(struct hook *hook, hook_event_callback *on_event,
-                       void *context);
-void hook_remove_listener(struct hook *hook, const void *context);
 
 /* "qresd: ..." on standard error. */
 void news(const char *format, ...) PRINTF_LIKE(1, 2);

@@ -120,11 +120,13 @@ int history_query_print(char **words, FILE *out) {
                                     .to_ms = strtoll(words[5], NULL, 10),
                                     .first_end_ms = INT64_MAX,
                                     .json.to = out};
-    struct history_result stored = alert_journal_store(NULL, answer.state);
+    struct alert_journal journal = {0};
+    struct history_result stored = alert_journal_store(&journal, answer.state);
     int64_t kept_ms = (stored.lost_s + 1) * 1000;
     struct fault unread = {0};
     bool is_complete;
 
+    alert_journal_free(&journal);
     (void)fputc('y', out);
     json_open_compact(&answer.json, NULL, '{');
     write_history_rows(&answer, &unread);

@@ -10,15 +10,6 @@
 #include "base_json.h"
 #include "protocol_http.h"
 
-static void write_optional_time(struct json *json, const char *key,
-                                int64_t time_s) {
-    if (time_s != 0) {
-        json_integer(json, key, time_s);
-    } else {
-        json_null(json, key);
-    }
-}
-
 void notifier_status_write(const struct notifier *notifier, struct json *json) {
     json_open(json, "notifications", '{');
     json_count(json, "queued", notifier->queue.waiting_count);
@@ -41,9 +32,11 @@ void notifier_status_write(const struct notifier *notifier, struct json *json) {
         json_count(json, "dropped", target->dropped_count);
         json_bool(json, "is_failing", is_failing);
         json_text(json, "problem", is_failing ? lane->problem : NULL);
-        write_optional_time(json, "failing_since",
-                            is_failing ? lane->failing_since_s : 0);
-        write_optional_time(json, "last_delivered", target->delivered_s);
+        json_count_or_null(json, "failing_since",
+                           is_failing && lane->failing_since_s != 0,
+                           (uint64_t)lane->failing_since_s);
+        json_count_or_null(json, "last_delivered", target->delivered_s != 0,
+                           (uint64_t)target->delivered_s);
         json_close(json, '}');
     }
     json_close(json, ']');
@@ -67,7 +60,8 @@ void notifier_status_write_heartbeat(const struct heartbeat *own,
               : own->sent_s != 0       ? "ok"
                                        : "starting");
     json_text(json, "problem", problem[0] != '\0' ? problem : NULL);
-    write_optional_time(json, "last_delivered", own->sent_s);
+    json_count_or_null(json, "last_delivered", own->sent_s != 0,
+                       (uint64_t)own->sent_s);
     json_close(json, '}');
 }
 
@@ -88,11 +82,7 @@ void notifier_status_write_health(const struct notifier *notifier,
 }
 
 void notifier_status_write_metrics(const struct notifier *notifier, FILE *out) {
-    static const struct {
-        const char *name;
-        const char *type;
-        const char *help;
-    } delivery_metrics[] = {
+    static const struct described_metric delivery_metrics[] = {
         {"qres_notifications_queued", "gauge",
          "Notifications that wait for a target."},
         {"qres_notifications_failing", "gauge",

@@ -479,7 +479,7 @@ static bool begin(struct web *web) {
     web->socket = config.socket;
     web_readers_open(web);
     web_survey_open(web);
-    hook_add_listener(web->config.hook, web_tell_event, web);
+    web->config.hook->on_event = web_tell_event;
     web->config.hook->has_written = has_written;
     web->config.hook->on_notice = web_callers_refresh;
     web->config.hook->context = web;
@@ -510,7 +510,7 @@ void web_hand_on(struct web *web) {
 
 void web_close(struct web *web) {
     if (web != NULL && web->server != NULL) {
-        hook_remove_listener(web->config.hook, web);
+        web->config.hook->on_event = NULL;
         web->config.hook->has_written = NULL;
         web->config.hook->on_notice = NULL;
         web_ingest_close(web);

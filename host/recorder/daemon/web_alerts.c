@@ -9,6 +9,7 @@
 
 #include "base_collections.h"
 #include "base_json.h"
+#include "notification.h"
 #include "protocol_http.h"
 #include "recorder_alerts.h"
 #include "recorder_daemon_private.h"
@@ -107,13 +108,6 @@ static bool has_node(const struct alert_key *key) {
            key->kind != ALERT_UNPROTECTED;
 }
 
-static void write_id(struct json *json, const char *key, uint64_t id) {
-    char text[24];
-
-    (void)snprintf(text, sizeof text, "%016" PRIx64, id);
-    json_text(json, key, text);
-}
-
 static void write_key(struct alert_query *query, const struct alert *alert,
                       bool is_device) {
     const struct alert_key *key = &alert->key;
@@ -134,37 +128,28 @@ static void write_key(struct alert_query *query, const struct alert *alert,
     json_count_or_null(json, "node", has_node(key), key->node);
 }
 
-static void write_mark_time(struct json *json, const char *key,
-                            const struct alert_mark *mark) {
-    json_count_or_null(json, key, mark != NULL,
+/* `by` names the token of a mark, which may differ. Both may be NULL. */
+static void write_mark(struct json *json, const char *time_key,
+                       const struct alert_mark *mark, const char *name_key,
+                       const struct alert_mark *by) {
+    json_count_or_null(json, time_key, mark != NULL,
                        mark != NULL ? (uint64_t)mark->time_s * 1000 : 0);
-}
-
-static void write_mark_name(struct json *json, const char *key,
-                            const struct alert_mark *mark) {
-    json_text(json, key, mark != NULL && mark->by[0] != '\0' ? mark->by : NULL);
+    json_text(json, name_key, by != NULL && by->by[0] != '\0' ? by->by : NULL);
 }
 
 static void write_marks(struct alert_query *query, const struct alert *alert) {
     const struct alert_mark *silence = alert_marks_cover(query->marks, alert);
     struct json *json = &query->json;
     uint64_t id = alert_id(alert);
+    const struct alert_mark *seen = alert_marks_find(query->marks, id);
 
-    write_id(json, "id", id);
-    write_mark_time(json, "acknowledged_ms",
-                    alert_marks_find(query->marks, id));
-    write_mark_name(json, "acknowledged_by",
-                    alert_marks_find(query->marks, id));
-    write_mark_time(json, "silenced_until_ms", silence);
-    write_mark_name(json, "silenced_by",
-                    silence != NULL && alert->end_s == ALERT_ACTIVE
-                        ? silence
-                        : alert_marks_find(query->marks, ~id));
-    if (silence != NULL) {
-        write_id(json, "silence", silence->id);
-    } else {
-        json_null(json, "silence");
-    }
+    notification_write_id(json, "id", id);
+    write_mark(json, "acknowledged_ms", seen, "acknowledged_by", seen);
+    write_mark(json, "silenced_until_ms", silence, "silenced_by",
+               silence != NULL && alert->end_s == ALERT_ACTIVE
+                   ? silence
+                   : alert_marks_find(query->marks, ~id));
+    notification_write_id(json, "silence", silence != NULL ? silence->id : 0);
     json_bool(json, "is_silence_planned",
               silence != NULL && silence->plan != NULL);
 }
@@ -242,14 +227,13 @@ static void write_silences(struct alert_query *query, bool is_planned) {
         if (mark->kind == MARK_SILENCED && (mark->plan != NULL) == is_planned &&
             web_covers_silence(query->call, mark)) {
             json_open(json, NULL, '{');
-            write_id(json, "id", mark->id);
+            notification_write_id(json, "id", mark->id);
             if (is_planned) {
                 write_terms(json, &mark->plan->terms);
             } else {
                 write_key(query, mark->alert, false);
             }
-            write_mark_time(json, "until_ms", mark);
-            write_mark_name(json, "by", mark);
+            write_mark(json, "until_ms", mark, "by", mark);
             json_close(json, '}');
         }
     }
@@ -496,27 +480,20 @@ struct alert_metrics {
 static void put_incident_metric(void *context, struct alert *alert) {
     struct alert_metrics *metrics = context;
     char shown[STREAM_NAME_SIZE];
-    char node[24] = "";
-    char number[24];
-    struct metric_label labels[] = {{"stream", NULL, 0},
-                                    {"device", alert->key.series, 0},
-                                    {"node", node, 0},
-                                    {"number", number, 0}};
 
-    if (alert->key.kind != ALERT_INCIDENT ||
-        alert->incident.state == INCIDENT_LATE ||
-        ++metrics->count > ALERT_METRICS_MAX) {
-        return;
+    if (alert->key.kind == ALERT_INCIDENT &&
+        alert->incident.state != INCIDENT_LATE &&
+        ++metrics->count <= ALERT_METRICS_MAX) {
+        const struct metric_label labels[] = {
+            make_label("stream", web_show_stream(metrics->state,
+                                                 alert->key.stream, shown)),
+            make_label("device", alert->key.series),
+            make_label("node", STATE_PATH("%.0" PRIu64, alert->key.node)),
+            make_label("number",
+                       STATE_PATH("%" PRId64, alert->incident.number))};
+
+        metric_put(metrics->out, "qres_incident", labels, 4, 1);
     }
-    labels[0].text = web_show_stream(metrics->state, alert->key.stream, shown);
-    if (alert->key.node != 0) {
-        (void)snprintf(node, sizeof node, "%" PRIu64, alert->key.node);
-    }
-    (void)snprintf(number, sizeof number, "%" PRId64, alert->incident.number);
-    for (unsigned i = 0; i < 4; i++) {
-        labels[i].size = strlen(labels[i].text);
-    }
-    metric_put(metrics->out, "qres_incident", labels, 4, 1);
 }
 
 void web_write_incident_metrics(const struct web *web, FILE *out) {
@@ -601,27 +578,23 @@ static void put_alert_metric(const struct alert_metrics *metrics,
                              bool has_number, double value) {
     char shown[STREAM_NAME_SIZE];
     char series[SERIES_LABEL_SIZE];
-    char node[24] = "";
-    char number[24] = "";
-    struct metric_label labels[6];
+    struct metric_label labels[] = {
+        make_label("kind", alert_kind_name(alert->key.kind)),
+        {"rule", alert->text, alert_rule_name(alert).size},
+        make_label("stream",
+                   web_show_stream(metrics->state, alert->key.stream, shown)),
+        {"series", series, 0},
+        make_label("node",
+                   STATE_PATH("%.0" PRIu64,
+                              has_node(&alert->key) ? alert->key.node : 0)),
+        make_label("number",
+                   alert->key.kind == ALERT_INCIDENT
+                       ? STATE_PATH("%" PRId64, alert->incident.number)
+                       : "")};
 
     (void)series_name_label(qres_cell_of(alert->key.series), qres_cell_of(""),
                             series);
-    if (has_node(&alert->key)) {
-        (void)snprintf(node, sizeof node, "%" PRIu64, alert->key.node);
-    }
-    if (alert->key.kind == ALERT_INCIDENT) {
-        (void)snprintf(number, sizeof number, "%" PRId64,
-                       alert->incident.number);
-    }
-    labels[0] = make_label("kind", alert_kind_name(alert->key.kind));
-    labels[1] =
-        (struct metric_label){"rule", alert->text, alert_rule_name(alert).size};
-    labels[2] = make_label(
-        "stream", web_show_stream(metrics->state, alert->key.stream, shown));
-    labels[3] = make_label("series", series);
-    labels[4] = make_label("node", node);
-    labels[5] = make_label("number", number);
+    labels[3].size = strlen(series);
     metric_put(metrics->out, name, labels, has_number ? 6 : 5, value);
 }
 

@@ -229,14 +229,14 @@ static const char *find_unknown_part(struct hook *hook,
     struct plan_search search = {plan, &hook->alerts.marks, PLAN_NOTHING};
     char label[SERIES_LABEL_SIZE] = "";
 
-    /* A new recorder has only future series, and a full one has unknown ones. */
+    /* A new recorder has only future series, and a full one forgets some. */
     if (plan->terms.selector[0] == '\0' || has_wildcard(&plan->selector) ||
         known->budget.count == 0 || known->budget.count >= known->budget.max) {
         return NULL;
     }
     for (size_t i = 0; i < known->tables.count; i++) {
         const struct behaviour_table *table = known->tables.items[i];
-        struct alert model = {.key = {ALERT_RULE, table->stream, ""}};
+        struct alert model = {.key = {ALERT_RULE, table->stream, "", 0}};
 
         match_plan(&search, &model);
         model.key.series = label;

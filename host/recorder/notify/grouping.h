@@ -61,11 +61,8 @@ bool grouping_holds(struct notifier_target *target, struct notify_entry *entry);
 /* Adds other entries to the attempt of `lead`, and words their message. */
 void grouping_prepare(struct notifier_target *target, struct notify_entry *lead,
                       struct grouped_notification *out);
-/*
- * Applies the outcome of that attempt to the other entries. Returns whether
- * `lead` must go on waiting after a delivery, for its final state.
- */
-bool grouping_settle(struct notifier_target *target, struct notify_entry *lead,
+/* Ends that attempt. After a delivery, only flapping entries go on waiting. */
+void grouping_settle(struct notifier_target *target, struct notify_entry *lead,
                      bool is_delivered);
 
 /* ==== Texts (grouping_text.c) ============================================= */

@@ -381,9 +381,9 @@ bool grouping_has_absorbed(const struct notify_entry *entry, size_t lane) {
 void grouping_fold(struct notifier_target *target) {
     struct notify_queue *queue = &target->notifier->queue;
 
-    for (struct notify_entry *entry = queue->first;
+    for (struct notify_entry *entry = queue->entries.first;
          entry != NULL && target->config.type->is_grouping;
-         entry = entry->next) {
+         entry = entry->order.next) {
         const uint64_t serial =
             entry->pacing.group != 0 &&
                     ((entry->waiting & ~entry->running) >> target->lane & 1) !=

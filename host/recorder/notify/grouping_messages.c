@@ -507,8 +507,9 @@ static bool are_peers(const struct notify_entry *a,
 /* Lists the alerts that stay active in the rules and groups of the ends. */
 static void list_others(const struct notifier_target *target,
                         const struct roster *ends, struct grouping_list *list) {
-    for (const struct notify_entry *entry = target->notifier->queue.first;
-         entry != NULL; entry = entry->next) {
+    for (const struct notify_entry *entry =
+             target->notifier->queue.entries.first;
+         entry != NULL; entry = entry->order.next) {
         size_t i = 0;
 
         if (entry->later != NULL || entry->notification.is_end ||
@@ -602,31 +603,22 @@ static bool confirm_member(struct notifier_target *target,
     return true;
 }
 
-bool grouping_settle(struct notifier_target *target, struct notify_entry *lead,
+void grouping_settle(struct notifier_target *target, struct notify_entry *lead,
                      bool is_delivered) {
     const struct notify_progress own = lead->progress[target->lane];
-    const unsigned bit = 1u << target->lane;
     int64_t reminded_ms = 0;
-    bool is_waiting;
 
-    if (!target->config.type->is_grouping) {
-        return false;
-    }
-    lead->progress[target->lane].next_member = NULL;
-    for (struct notify_entry *entry = own.next_member, *next; entry != NULL;
+    for (struct notify_entry *entry = lead, *next; entry != NULL;
          entry = next) {
         next = entry->progress[target->lane].next_member;
         entry->progress[target->lane].next_member = NULL;
         notify_queue_set_running(entry, target->lane, false);
         if (is_delivered && !confirm_member(target, entry, &reminded_ms)) {
-            notifier_set_waiting(target->notifier, entry,
-                                 entry->waiting & ~bit);
+            notifier_target_finish(target, entry);
         }
     }
-    is_waiting = is_delivered && confirm_member(target, lead, &reminded_ms);
     /* A list that needs several requests counts as one message. */
-    if (is_delivered && !own.is_continued) {
+    if (is_delivered && target->config.type->is_grouping && !own.is_continued) {
         charge_message(target, own.funding, reminded_ms);
     }
-    return is_waiting;
 }

@@ -70,7 +70,8 @@ static size_t put_character(struct prose *out, const char *text) {
         put_verbatim(out, REPLACEMENT_CHARACTER, strlen(REPLACEMENT_CHARACTER));
         return 1;
     }
-    if (visible_size(bytes, size) == 0) {
+    if (size == 1 ? bytes[0] < ' ' || bytes[0] == 0x7f
+                  : visible_size(bytes, size) == 0) {
         put_verbatim(out, " ", 1);
     } else {
         put_verbatim(out, text, size);
@@ -157,12 +158,7 @@ static size_t round_duration(const char *text, char out[PIECE_SIZE]) {
         isalpha((unsigned char)end[2])) {
         return 0;
     }
-    if (minutes < 120) {
-        (void)snprintf(out, PIECE_SIZE, "for %ld min", minutes);
-    } else {
-        (void)snprintf(out, PIECE_SIZE, "for %ld h %ld min", minutes / 60,
-                       minutes % 60);
-    }
+    (void)alert_duration(60 * (int64_t)minutes, stpcpy(out, "for "));
     return (size_t)(end + 2 - text);
 }
 
@@ -263,30 +259,26 @@ static void put_with_unit(struct prose *out, const char *text,
 
 #define STATE_PHRASE_SIZE (DISPLAY_UNIT_SIZE + sizeof " is ")
 
-/* Home Assistant sends 1 for an open door. NULL for other kinds of series. */
-static const char *word_entity_state(const struct display_name *subject,
-                                     const struct rule_report *report,
-                                     char out[STATE_PHRASE_SIZE]) {
-    const char *word = display_name_state(subject, report->state);
+/*
+ * Home Assistant sends 1 for an open door, and Zigbee2MQTT true for a closed
+ * one. NULL for other kinds of series.
+ */
+static const char *word_known_state(const struct message_draft *draft,
+                                    const char *state,
+                                    char out[STATE_PHRASE_SIZE]) {
+    const char *word = display_name_state(&draft->subject, state);
 
+    if (strcmp(draft->subject.field, "contact") == 0 &&
+        (strcmp(state, "true") == 0 || strcmp(state, "false") == 0) &&
+        display_names_is_zigbee2mqtt(draft->names, draft->event->stream)) {
+        return state[0] == 't' ? " is closed" : " is open";
+    }
     if (word == NULL) {
         return NULL;
     }
     (void)snprintf(out, STATE_PHRASE_SIZE, "%s %s",
-                   subject->is_event ? ":" : " is", word);
+                   draft->subject.is_event ? ":" : " is", word);
     return out;
-}
-
-/* Zigbee2MQTT sends true for a closed door, but others may not. Or NULL. */
-static const char *word_contact(const struct message_draft *draft,
-                                const struct rule_report *report) {
-    if (strcmp(draft->subject.field, "contact") != 0 ||
-        !display_names_is_zigbee2mqtt(draft->names, draft->event->stream)) {
-        return NULL;
-    }
-    return strcmp(report->state, "true") == 0    ? " is closed"
-           : strcmp(report->state, "false") == 0 ? " is open"
-                                                 : NULL;
 }
 
 static void word_rule_title(struct message_draft *draft,
@@ -335,11 +327,8 @@ static void put_rule_times(struct message_draft *draft,
 static void word_rule(struct message_draft *draft,
                       const struct rule_report *report) {
     const char *name = report->series[0] != '\0' ? draft->subject.name : "";
-    const char *contact = word_contact(draft, report);
     char phrase[STATE_PHRASE_SIZE];
-    const char *state =
-        contact != NULL ? contact
-                        : word_entity_state(&draft->subject, report, phrase);
+    const char *state = word_known_state(draft, report->state, phrase);
     const char *statement = state != NULL ? state : report->statement;
     struct prose *body = &draft->body;
     char sentence[ALERT_RECORD_SIZE];
@@ -570,7 +559,6 @@ void message_compose_heading(const struct display_names *names,
 
 static void put_past_condition(struct message_draft *draft,
                                const struct rule_setting *rule) {
-    struct rule_report report = {.series = draft->event->series};
     struct prose *title = &draft->title;
     char phrase[STATE_PHRASE_SIZE];
     const char *state;
@@ -579,13 +567,9 @@ static void put_past_condition(struct message_draft *draft,
         put_words(title, " had no readings");
         return;
     }
-    if (rule->comparison->phrase[0] == '\0') {
-        (void)snprintf(report.state, sizeof report.state, "%s",
-                       rule->limit_text);
-    }
-    state = word_contact(draft, &report);
-    state = state != NULL ? state
-                          : word_entity_state(&draft->subject, &report, phrase);
+    state = word_known_state(
+        draft, rule->comparison->phrase[0] == '\0' ? rule->limit_text : "",
+        phrase);
     if (state != NULL) {
         put_words(title, state[0] == ' ' ? " was" : "");
         put_words(title, state[0] == ' ' ? state + strlen(" is") : state);

@@ -5,13 +5,11 @@
  */
 #include "mqtt_target.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base_json.h"
 #include "protocol_mqtt.h"
-#include "wall_clock.h"
 
 void mqtt_target_begin_payload(const char *recorder, struct json *json) {
     json_open_compact(json, NULL, '{');
@@ -21,18 +19,13 @@ void mqtt_target_begin_payload(const char *recorder, struct json *json) {
 static void write_payload(const struct mqtt_target *target,
                           const struct notification *notification,
                           struct json *json) {
-    char text[40];
-
     mqtt_target_begin_payload(target->recorder, json);
-    wall_clock_format_us((uint64_t)notification->time_ms * 1000, 3, text);
-    json_text(json, "time", text);
+    notification_write_time(json, "time", notification->time_ms);
     json_text(json, "kind", notification->kind);
     json_text(json, "stream", notification->stream);
     json_text(json, "text", notification->text);
-    (void)snprintf(text, sizeof text, "%016" PRIx64, notification->id);
-    json_text(json, "id", text);
-    (void)snprintf(text, sizeof text, "%016" PRIx64, notification->alert_id);
-    json_text(json, "alert_id", notification->alert_id != 0 ? text : NULL);
+    notification_write_id(json, "id", notification->id);
+    notification_write_id(json, "alert_id", notification->alert_id);
     json_count(json, "repeat", notification->repeat);
     json_text(json, "series", notification->series);
     json_text(json, "title", notification->title);

@@ -403,9 +403,9 @@ static void review_alert(void *context, struct alert *alert) {
 static void review_alerts(struct notifier *notifier) {
     alert_list_visit_active(&notifier->hook->alerts.list, review_alert,
                             notifier);
-    for (struct notify_entry *entry = notifier->queue.first, *next;
+    for (struct notify_entry *entry = notifier->queue.entries.first, *next;
          entry != NULL; entry = next) {
-        next = entry->next;
+        next = entry->order.next;
         if (entry->waiting == 0 && !entry->is_active) {
             notify_queue_remove(&notifier->queue, entry);
         } else if (!entry->is_active &&
@@ -539,13 +539,9 @@ static void adopt_alert(void *context, struct alert *alert) {
 
 static void on_notifier_timer(uv_timer_t *timer);
 
-static bool is_delivering(const struct notifier *notifier) {
-    return notifier->phase == NOTIFIER_RUNNING ||
-           notifier->phase == NOTIFIER_STOPPING;
-}
-
 void notifier_schedule(struct notifier *notifier) {
-    if (is_delivering(notifier)) {
+    if (notifier->phase == NOTIFIER_RUNNING ||
+        notifier->phase == NOTIFIER_STOPPING) {
         uv_ref((uv_handle_t *)&notifier->timer);
         (void)uv_timer_start(&notifier->timer, on_notifier_timer, 0, 0);
     }
@@ -608,10 +604,10 @@ static void end_deliveries(struct notifier *notifier) {
 }
 
 static void close_targets(struct notifier *notifier) {
-    if (notifier->has_timer) {
+    if (notifier->timer.data != NULL) {
         uv_close((uv_handle_t *)&notifier->timer, NULL);
     }
-    notifier->has_timer = false;
+    notifier->timer.data = NULL;
     end_deliveries(notifier);
 }
 
@@ -736,10 +732,9 @@ void notifier_start(struct notifier *notifier) {
     }
     target_report_end_removed(notifier);
     if (notifier->phase == NOTIFIER_OPEN) {
-        if (!notifier->has_timer) {
+        if (notifier->timer.data == NULL) {
             (void)uv_timer_init(hook->loop, &notifier->timer);
         }
-        notifier->has_timer = true;
         notifier->timer.data = notifier;
         notifier->phase = NOTIFIER_RUNNING;
         advance_clock(notifier);
@@ -782,12 +777,11 @@ void notifier_reset(struct notifier *notifier) {
     end_deliveries(notifier);
     close_queue(notifier);
     notify_queue_clear(&notifier->queue);
-    if (notifier->has_timer) {
+    if (notifier->timer.data != NULL) {
         (void)uv_timer_stop(&notifier->timer);
     }
     /* The loop still knows the timer, which keeps its address. */
-    *notifier = (struct notifier){.timer = notifier->timer,
-                                  .has_timer = notifier->has_timer};
+    *notifier = (struct notifier){.timer = notifier->timer};
 }
 
 void notifier_stop(struct notifier *notifier, bool is_reloading) {

@@ -72,8 +72,7 @@ struct notifier {
     enum notifier_phase phase;
     struct notify_queue queue;
     struct notify_file file;
-    uv_timer_t timer;
-    bool has_timer;
+    uv_timer_t timer; /* its `data` is set while it is open */
     int64_t repeat_s; /* 0: no reminders */
     uint64_t serial;  /* of the last entry */
     /* Other times are on this clock, which is never set back, unless noted. */
@@ -160,6 +159,9 @@ void notifier_set_waiting(struct notifier *notifier, struct notify_entry *entry,
 
 /* Applies the outcomes of finished attempts, and ends those that hang. */
 void notifier_target_settle(struct notifier_target *target);
+/* The target no longer awaits the entry, which may free it. */
+void notifier_target_finish(struct notifier_target *target,
+                            struct notify_entry *entry);
 /* Starts the due attempts. Returns when to call it again, or UINT64_MAX. */
 uint64_t notifier_target_send(struct notifier_target *target);
 /* The target may be back: tries the entry that holds up a new one at once. */
@@ -201,7 +203,6 @@ uint64_t backoff_delay_ms(unsigned failure_count);
 /* Sets `probe_ms`. `is_fresh`: it was the first attempt of a notification. */
 void backoff_note_failure(struct notifier_target *target,
                           enum failure_scope scope, bool is_fresh);
-void backoff_trust_login(struct notifier_target *target);
 /* Whether even a new notification has to wait for `probe_ms`. */
 bool backoff_is_down(const struct notifier_target *target);
 /* Whether an attempt may start out of turn, which one in each round may. */

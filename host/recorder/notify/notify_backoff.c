@@ -8,7 +8,6 @@
 
 #define RETRY_MAX_MS      UINT64_C(300000)
 #define FRESH_FAILURE_MAX 3 /* fewer may be due to their content */
-#define LOGIN_VALIDITY_MS 60000
 
 uint64_t backoff_delay_ms(unsigned failure_count) {
     uint64_t wait_ms = NOTIFY_RETRY_MIN_MS;
@@ -34,11 +33,6 @@ void backoff_note_failure(struct notifier_target *target,
     if (scope >= FAILURE_OF_SERVER) {
         backoff->trusted_until_ms = 0;
     }
-}
-
-void backoff_trust_login(struct notifier_target *target) {
-    target->backoff.trusted_until_ms =
-        target->notifier->now_ms + LOGIN_VALIDITY_MS;
 }
 
 bool backoff_is_down(const struct notifier_target *target) {

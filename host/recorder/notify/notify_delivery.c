@@ -17,9 +17,10 @@
 #define REAL_WAIT_MIN_MS 5000 /* $QRES_CLOCK makes no target faster */
 #define REJECTION_MAX    3
 #define LATEST_REJECTION_MAX                                                   \
-    288                     /* about a day, to correct the URL or a proxy */
-#define SUSPECT_ATTEMPTS 16 /* about an hour */
-#define LOG_INTERVAL_S   600
+    288                      /* about a day, to correct the URL or a proxy */
+#define SUSPECT_ATTEMPTS  16 /* about an hour */
+#define LOGIN_VALIDITY_MS 60000
+#define LOG_INTERVAL_S    600
 
 struct notify_attempt {
     struct notify_delivery delivery;
@@ -66,8 +67,8 @@ static void note_problem(struct notifier_target *target, const char *problem) {
 static void end_backoff(struct notifier_target *target) {
     /* Limited attempts keep their schedule, or they would be used up early. */
     if (target->has_failed && target->config.type->attempt_max == 0) {
-        for (struct notify_entry *entry = target->notifier->queue.first;
-             entry != NULL; entry = entry->next) {
+        for (struct notify_entry *entry = target->notifier->queue.entries.first;
+             entry != NULL; entry = entry->order.next) {
             entry->progress[target->lane].due_ms = 0;
         }
         notifier_wake(target->notifier);
@@ -110,7 +111,7 @@ static void share_login(struct notifier_target *target) {
                    notifier_lane(target)->problem) == 0) {
             clear_problem(other);
         }
-        backoff_trust_login(other);
+        other->backoff.trusted_until_ms = notifier->now_ms + LOGIN_VALIDITY_MS;
         notifier_wake(notifier);
     }
 }
@@ -121,8 +122,8 @@ void notifier_target_recover(struct notifier_target *target) {
     clear_problem(target);
 }
 
-static void finish_entry(struct notifier_target *target,
-                         struct notify_entry *entry) {
+void notifier_target_finish(struct notifier_target *target,
+                            struct notify_entry *entry) {
     notifier_set_waiting(target->notifier, entry,
                          entry->waiting & ~(1u << target->lane));
 }
@@ -149,7 +150,7 @@ static void give_up(struct notifier_target *target, struct notify_entry *entry,
                    entry->notification.kind, entry->notification.stream,
                    entry->progress[target->lane].attempts, reason);
     target->abandoned_sorts |= sort_of(entry);
-    finish_entry(target, entry);
+    notifier_target_finish(target, entry);
     target->dropped_count++;
     target->logged_s = 0;
     note_problem(target, problem);
@@ -174,9 +175,7 @@ static void settle_success(struct notifier_target *target,
          each = each->later) {
         each->progress[target->lane].strikes = 0;
     }
-    if (!grouping_settle(target, entry, true)) {
-        finish_entry(target, entry);
-    }
+    grouping_settle(target, entry, true);
 }
 
 /* Counts a failure, and returns whether the notification is beyond hope. */
@@ -216,12 +215,6 @@ static void save_progress(const struct notifier_target *target,
     if (target->config.type->attempt_max != 0) {
         notify_print_attempt(&target->notifier->queue, entry, target->lane);
     }
-}
-
-static uint64_t choose_retry_ms(const struct target_type *type,
-                                const struct notify_progress *progress) {
-    return backoff_delay_ms(type->attempt_max != 0 ? progress->strikes
-                                                   : progress->attempts);
 }
 
 /* One failed login stands for all recipients. */
@@ -271,8 +264,11 @@ static void settle_failure(const struct notify_attempt *attempt) {
     } else {
         if (!progress->is_extra ||
             progress->due_ms <= target->notifier->now_ms) {
-            progress->due_ms = target->notifier->now_ms +
-                               choose_retry_ms(target->config.type, progress);
+            progress->due_ms =
+                target->notifier->now_ms +
+                backoff_delay_ms(target->config.type->attempt_max != 0
+                                     ? progress->strikes
+                                     : progress->attempts);
         }
         progress->is_extra = false;
         save_progress(target, attempt->entry);
@@ -288,9 +284,7 @@ static void settle_unconfirmed(const struct notify_attempt *attempt) {
     target->failed_count++;
     target->progress_ms = monotonic_ms();
     end_backoff(target);
-    if (!grouping_settle(target, attempt->entry, true)) {
-        finish_entry(target, attempt->entry);
-    }
+    grouping_settle(target, attempt->entry, true);
     note_problem(target, attempt->reason);
     target->is_unconfirmed = true;
 }
@@ -328,13 +322,12 @@ void notifier_target_settle(struct notifier_target *target) {
         *link = attempt->next;
         target->running--;
         target->due_ms = 0;
-        notify_queue_set_running(attempt->entry, target->lane, false);
         if (attempt->outcome == DELIVERY_DONE) {
             settle_success(target, attempt->entry);
         } else if (attempt->outcome == DELIVERY_UNCONFIRMED) {
             settle_unconfirmed(attempt);
         } else {
-            (void)grouping_settle(target, attempt->entry, false);
+            grouping_settle(target, attempt->entry, false);
             settle_failure(attempt);
         }
         free(attempt);
@@ -498,8 +491,10 @@ static bool is_due(const struct notifier_target *target,
     const struct target_type *type = target->config.type;
 
     /* A more urgent attempt first shows whether the server is back. */
-    if (progress->is_extra && type->backs_off && target->attempts != NULL) {
-        return target->attempts->entry->flow->priority <= entry->flow->priority;
+    if (type->backs_off && (target->has_failed || progress->is_extra) &&
+        target->attempts != NULL &&
+        target->attempts->entry->flow->priority > entry->flow->priority) {
+        return false;
     }
     if (progress->is_extra || backoff_is_down(target)) {
         return progress->is_extra;
@@ -593,6 +588,8 @@ static uint64_t start_attempts(struct notifier_target *target) {
     struct notify_entry *retry = NULL;
     struct notify_entry *next;
     uint64_t now_ms = target->notifier->now_ms;
+    bool is_probe = backs_off && target->has_failed && target->running == 0 &&
+                    target->probe_ms <= now_ms;
     uint64_t due_ms;
 
     if (notifier_lane(target)->waiting_count == target->running) {
@@ -602,7 +599,11 @@ static uint64_t start_attempts(struct notifier_target *target) {
         return target->resume_ms;
     }
     while (has_room(target) && (next = find_next(target, &retry)) != NULL) {
-        start_attempt(target, next);
+        struct notify_entry *urgent =
+            is_probe ? find_more_urgent(target, next) : NULL;
+
+        is_probe = false;
+        start_attempt(target, urgent != NULL ? urgent : next);
     }
     if (retry == NULL || !has_room(target) ||
         (backs_off && target->running != 0)) {

@@ -9,9 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "recorder_alerts.h"
+
 #define BUCKET_COUNT   32768
-#define LOSS_LINK      NOTIFY_TARGET_MAX /* in place of a lane */
 #define USUAL_PRIORITY 4
+
+enum { LOSS_LINK = NOTIFY_TARGET_MAX, ORDER_LINK }; /* in place of a lane */
 
 struct notify_entry *notify_entry_earlier(const struct notify_entry *entry,
                                           size_t lane) {
@@ -52,7 +55,9 @@ unsigned notify_queue_route(const struct notify_queue *queue,
 /* ---- flows -------------------------------------------------------------- */
 
 static struct notify_link *link_of(struct notify_entry *entry, size_t lane) {
-    return lane == LOSS_LINK ? &entry->loss : &entry->progress[lane].link;
+    return lane == LOSS_LINK    ? &entry->loss
+           : lane == ORDER_LINK ? &entry->order
+                                : &entry->progress[lane].link;
 }
 
 /* At the back, unless it is older than all that a flow would lose. */
@@ -176,39 +181,22 @@ static void set_later(struct notify_queue *queue, struct notify_entry *entry,
     rank_loss(entry, true);
 }
 
+/* The copy waits for no target yet. */
 static struct notify_entry *copy_entry(const struct notify_entry *model,
                                        size_t lane_count) {
     struct notification moved = model->notification;
     const char **texts[] = {&moved.kind, &moved.stream, &moved.series,
                             &moved.text, &moved.title,  &moved.message,
                             &moved.line, &moved.rule,   &moved.to};
-    size_t size = sizeof *model + lane_count * sizeof model->progress[0];
-    struct notify_entry *entry;
-    char *space;
+    struct notify_entry *entry = alert_pack_strings(
+        sizeof *model + lane_count * sizeof model->progress[0], texts,
+        sizeof texts / sizeof texts[0]);
 
-    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-        size += *texts[i] != NULL ? strlen(*texts[i]) + 1 : 0;
+    if (entry != NULL) {
+        *entry = *model;
+        entry->notification = moved;
+        entry->waiting = 0;
     }
-    entry = calloc(1, size);
-    if (entry == NULL) {
-        return NULL;
-    }
-    space = (char *)(entry->progress + lane_count);
-    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-        if (*texts[i] != NULL) {
-            size = strlen(*texts[i]) + 1;
-            *texts[i] = memcpy(space, *texts[i], size);
-            space += size;
-        }
-    }
-    entry->notification = moved;
-    entry->subject = model->subject;
-    entry->serial = model->serial;
-    entry->key_id = model->key_id;
-    entry->sent_s = model->sent_s;
-    entry->audience = model->audience;
-    entry->is_single = model->is_single;
-    entry->pacing = model->pacing;
     return entry;
 }
 
@@ -228,9 +216,7 @@ struct notify_entry *notify_queue_add(struct notify_queue *queue,
     latest = find_latest(queue, model->subject);
     entry->flow = flow;
     entry->number = queue->next_number++;
-    entry->previous = queue->last;
-    *(queue->last != NULL ? &queue->last->next : &queue->first) = entry;
-    queue->last = entry;
+    chain_add(&queue->entries, entry, ORDER_LINK);
     count_entry(queue, entry, 1);
     notify_queue_set_waiting(queue, entry, model->waiting);
     entry->earlier = *latest;
@@ -284,7 +270,7 @@ void notify_queue_remove(struct notify_queue *queue,
                          struct notify_entry *entry) {
     notify_queue_set_waiting(queue, entry, 0);
     if (queue->unprinted == entry) {
-        queue->unprinted = entry->next;
+        queue->unprinted = entry->order.next;
     }
     if (entry->earlier != NULL) {
         set_later(queue, entry->earlier, entry->later);
@@ -296,10 +282,7 @@ void notify_queue_remove(struct notify_queue *queue,
         *find_latest(queue, entry->subject) =
             entry->earlier != NULL ? entry->earlier : entry->next_latest;
     }
-    *(entry == queue->first ? &queue->first : &entry->previous->next) =
-        entry->next;
-    *(entry->next == NULL ? &queue->last : &entry->next->previous) =
-        entry->previous;
+    chain_remove(&queue->entries, entry, ORDER_LINK);
     count_entry(queue, entry, -1);
     rank_loss(entry, false);
     free(entry);
@@ -369,8 +352,8 @@ notify_queue_find_excess(const struct notify_queue *queue) {
 }
 
 void notify_queue_clear(struct notify_queue *queue) {
-    while (queue->first != NULL) {
-        notify_queue_remove(queue, queue->first);
+    while (queue->entries.first != NULL) {
+        notify_queue_remove(queue, queue->entries.first);
     }
     for (size_t i = 0; i < queue->flows.count; i++) {
         free(queue->flows.items[i]);

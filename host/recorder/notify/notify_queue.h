@@ -106,7 +106,7 @@ struct notify_entry {
     struct notify_flow *flow;
     struct notify_chain *losses; /* of its flow; NULL while it is running */
     struct notify_link loss;     /* in that chain */
-    struct notify_entry *previous, *next; /* in the queue */
+    struct notify_link order;    /* in the queue */
     struct notify_entry *earlier, *later; /* with the same subject */
     struct notify_entry *next_latest;     /* in its bucket */
     struct notify_progress progress[];    /* [target_count], then the strings */
@@ -153,8 +153,6 @@ struct notify_history {
     int64_t stays_ms[2]; /* the longest as active, and as ended */
 };
 
-ARRAY_STRUCT(notify_histories, struct notify_history);
-
 /* What the queue knows about a target. */
 struct notify_lane {
     uint64_t digest; /* of its type and address */
@@ -174,7 +172,7 @@ struct notify_queue {
     struct notify_lane lanes[NOTIFY_TARGET_MAX];
     size_t lane_count;
     const struct settings *settings; /* for routing; or NULL */
-    struct notify_entry *first, *last;
+    struct notify_chain entries;
     struct notify_entry **latest; /* buckets with that of each subject */
     ARRAY(struct notify_flow *) flows;
     struct name_table flow_keys;
@@ -182,12 +180,12 @@ struct notify_queue {
     size_t waiting_count; /* entries that wait for any target */
     /* Entries that are no latest state: of other classes, and of alerts. */
     size_t expendable_counts[2];
-    struct notify_histories histories;
-    struct hash_table history_index;
+    struct name_table history_keys;
+    ARRAY(struct notify_history) histories; /* numbered likewise */
     struct qres_buffer records; /* the changes that its file lacks */
     bool lacks_records;         /* for want of memory */
     uint64_t next_number;
-    /* The entries that a new file still lacks: from this one, to that number. */
+    /* A new file still lacks the entries from this one to that number. */
     struct notify_entry *unprinted;
     uint64_t unprinted_end;
 };

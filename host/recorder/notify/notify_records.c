@@ -216,7 +216,7 @@ void notify_print_start(struct notify_queue *queue, uint64_t owner) {
     for (size_t i = 0; i < queue->histories.count; i++) {
         notify_print_history(queue, &queue->histories.items[i]);
     }
-    queue->unprinted = queue->first;
+    queue->unprinted = queue->entries.first;
     queue->unprinted_end = queue->next_number;
 }
 
@@ -228,7 +228,7 @@ void notify_print_entries(struct notify_queue *queue, size_t count_max) {
             queue->unprinted = NULL;
             return;
         }
-        queue->unprinted = entry->next;
+        queue->unprinted = entry->order.next;
         notify_print_entry(queue, entry);
         for (size_t i = 0; i < queue->lane_count; i++) {
             if (entry->progress[i].attempts != 0 ||
@@ -550,9 +550,9 @@ size_t notify_records_load(struct notify_queue *queue,
             load_change(&loader, &record);
         }
     }
-    for (struct notify_entry *entry = queue->first, *next; entry != NULL;
-         entry = next) {
-        next = entry->next;
+    for (struct notify_entry *entry = queue->entries.first, *next;
+         entry != NULL; entry = next) {
+        next = entry->order.next;
         lost_count += !replace_removed(queue, entry);
     }
     return lost_count;

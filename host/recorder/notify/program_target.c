@@ -30,6 +30,7 @@ struct program_run {
 };
 
 struct program_target {
+    struct target_type type;
     const struct hook *hook;
     const char *name;
     const char **words; /* with room for the arguments of an event */
@@ -229,19 +230,6 @@ static void close_program(void *context) {
 
 bool program_target_open(struct notify_target *target, const struct hook *hook,
                          const char *exec, bool retries) {
-    /* Some programs exit with an error after doing their work. */
-    static const struct target_type type = {.name = "exec",
-                                            .running_max = 16,
-                                            .attempt_max = 8,
-                                            .send = send_to_program,
-                                            .close = close_program,
-                                            .cancel = cancel_program};
-    static const struct target_type once = {.name = "exec",
-                                            .running_max = 16,
-                                            .attempt_max = 1,
-                                            .send = send_to_program,
-                                            .close = close_program,
-                                            .cancel = cancel_program};
     size_t count;
     const char **words = (void *)quoted_split(exec, EVENT_ARGUMENTS, &count);
     struct program_target *program =
@@ -251,9 +239,18 @@ bool program_target_open(struct notify_target *target, const struct hook *hook,
         free(words);
         return false;
     }
-    *program = (struct program_target){hook, count != 0 ? words[0] : "", words,
+    /* Some programs exit with an error after doing their work. */
+    *program = (struct program_target){{.name = "exec",
+                                        .running_max = 16,
+                                        .attempt_max = retries ? 8 : 1,
+                                        .send = send_to_program,
+                                        .close = close_program,
+                                        .cancel = cancel_program},
+                                       hook,
+                                       count != 0 ? words[0] : "",
+                                       words,
                                        .word_count = count};
-    *target = (struct notify_target){retries ? &type : &once, program, exec,
-                                     program->name, 0};
+    *target =
+        (struct notify_target){&program->type, program, exec, program->name, 0};
     return true;
 }

@@ -85,6 +85,10 @@ const char *notification_name_site(const struct notification *notification,
 
 struct json;
 
+/* Writes null for 0. */
+void notification_write_id(struct json *json, const char *key, uint64_t id);
+void notification_write_time(struct json *json, const char *key,
+                             int64_t time_ms);
 /* Writes those of the keys rule, rule_priority and link that have a value. */
 void notification_write_extras(const struct notification *notification,
                                struct json *json);

@@ -299,7 +299,7 @@ static void format_chat(const struct notification *notification,
     }
 }
 
-static void write_webhook_id(struct json *json, const char *key, uint64_t id) {
+void notification_write_id(struct json *json, const char *key, uint64_t id) {
     char digits[17];
 
     (void)snprintf(digits, sizeof digits, "%016" PRIx64, id);
@@ -319,8 +319,8 @@ void notification_write_extras(const struct notification *notification,
     }
 }
 
-static void write_webhook_time(struct json *json, const char *key,
-                               int64_t time_ms) {
+void notification_write_time(struct json *json, const char *key,
+                             int64_t time_ms) {
     char time[40];
 
     wall_clock_format_us((uint64_t)time_ms * 1000, 3, time);
@@ -335,8 +335,8 @@ static void write_webhook_parts(const struct notification *notification,
         const struct notification *latest = part->latest;
 
         json_open(json, NULL, '{');
-        write_webhook_id(json, "part_id", part->id);
-        write_webhook_id(json, "alert_id", latest->alert_id);
+        notification_write_id(json, "part_id", part->id);
+        notification_write_id(json, "alert_id", latest->alert_id);
         json_text(json, "rule", latest->rule);
         json_text(json, "kind", latest->kind);
         json_text(json, "stream", latest->stream);
@@ -345,10 +345,10 @@ static void write_webhook_parts(const struct notification *notification,
         json_bool(json, "is_flapping", part->is_flapping);
         json_count(json, "excursions", part->excursion_count);
         json_count(json, "repeat", latest->repeat);
-        write_webhook_time(json, "time", latest->time_ms);
-        write_webhook_time(json, "first_time",
-                           part->excursion_count != 0 ? part->first_ms
-                                                      : latest->time_ms);
+        notification_write_time(json, "time", latest->time_ms);
+        notification_write_time(json, "first_time",
+                                part->excursion_count != 0 ? part->first_ms
+                                                           : latest->time_ms);
         json_text(json, "worst", part->worst[0] != '\0' ? part->worst : NULL);
         json_close(json, '}');
     }
@@ -364,9 +364,9 @@ static void write_webhook(const struct remote_request *request,
     (void)request;
     format_chat(notification, chat);
     json_open_compact(&json, NULL, '{');
-    write_webhook_id(&json, "notification_id", notification->id);
-    write_webhook_id(&json, "alert_id", notification->alert_id);
-    write_webhook_time(&json, "time", notification->time_ms);
+    notification_write_id(&json, "notification_id", notification->id);
+    notification_write_id(&json, "alert_id", notification->alert_id);
+    notification_write_time(&json, "time", notification->time_ms);
     json_text(&json, "kind", notification->kind);
     json_bool(&json, "is_end", notification->is_end);
     json_count(&json, "repeat", notification->repeat);

@@ -150,11 +150,16 @@ static bool has_intact_records(const struct state_entry *entry,
     return result != QRES_E_CHECKSUM;
 }
 
-/* `busy` has the reason if the caller could not get the writer's lock. */
-static int keep_intact_records(struct examined_file *file,
-                               const struct fault *busy, struct fault *fault) {
+static int repair_records(struct examined_file *file, struct fault *fault) {
     const struct state_entry *entry =
         state_entry_find(examined_name(file), false);
+    const char *name = platform_base_name(file->path);
+    struct fault busy = {0};
+    int lock = state_file_lock(
+        STATE_PATH("%.*s%s", (int)(name - file->path), file->path,
+                   entry->kind->lock != NULL ? entry->kind->lock
+                                             : STATE_PATH(".lock-%s", name)),
+        "a recorder uses it; stop the recorder and repeat the repair", &busy);
     struct qres_buffer bytes = {0};
     struct qres_buffer intact = {0};
     int result = state_file_read(file->path, &bytes, fault);
@@ -170,77 +175,52 @@ static int keep_intact_records(struct examined_file *file,
         (void)fault_code(fault, result);
     } else if (intact.size == 0) {
         (void)patterned_file_kind.repair(file, fault);
-    } else if (busy->result != QRES_OK) {
-        (void)fault_set(fault, QRES_E_IO, "%s", busy->reason);
+    } else if (lock < 0) {
+        (void)fault_set(fault, QRES_E_IO, "%s", busy.reason);
     } else if (examined_set_aside(file, entry->is_loss, entry->kind->outcome,
                                   fault) == QRES_OK) {
         (void)state_file_write(file->path, 0, qres_buffer_view(&intact), fault);
+    }
+    if (lock >= 0) {
+        (void)close(lock);
     }
     qres_buffer_free(&bytes);
     qres_buffer_free(&intact);
     return fault->result;
 }
 
-/* `lock_name` is in the directory of the file. */
-static int repair_records(struct examined_file *file, const char *lock_name,
-                          struct fault *fault) {
-    int size = (int)(platform_base_name(file->path) - file->path);
-    struct fault busy = {0};
-    int lock = state_file_lock(
-        STATE_PATH("%.*s%s", size, file->path, lock_name),
-        "a recorder uses it; stop the recorder and repeat the repair", &busy);
-    int result = keep_intact_records(file, &busy, fault);
-
-    if (lock >= 0) {
-        (void)close(lock);
-    }
-    return result;
-}
-
-static int repair_queue_file(struct examined_file *file, struct fault *fault) {
-    return repair_records(
-        file, STATE_PATH(".lock-%s", platform_base_name(file->path)), fault);
-}
-
-static int repair_receipts_file(struct examined_file *file,
-                                struct fault *fault) {
-    return repair_records(file, "receipts.lock", fault);
-}
-
-static int repair_tokens_file(struct examined_file *file, struct fault *fault) {
-    return repair_records(file, "tokens.lock", fault);
-}
-
-static int repair_in_locked_directory(struct examined_file *file,
-                                      struct fault *fault) {
-    return repair_records(file, "lock", fault);
-}
-
-static int verify_records(const struct examined_file *file,
-                          struct fault *damage) {
-    return patterned_file_kind.verify(file, damage);
-}
-
 const struct file_kind queue_file_kind = {
-    verify_records, repair_queue_file, .accepts = has_intact_records,
+    verify_content, repair_records, .accepts = has_intact_records,
     .salvage = salvage_queue,
     .outcome = "kept its intact records; the notification of a damaged one "
                "may be lost or repeated"};
 const struct file_kind tokens_file_kind = {
-    verify_records, repair_tokens_file, .accepts = has_intact_records,
+    verify_content,
+    repair_records,
+    .accepts = has_intact_records,
+    .lock = "tokens.lock",
     .salvage = salvage_tokens,
     .outcome = "kept its intact tokens; create those that `qres token list` "
                "lacks again"};
 const struct file_kind cursor_file_kind = {
-    verify_records, repair_in_locked_directory, .accepts = has_intact_records,
+    verify_content,
+    repair_records,
+    .accepts = has_intact_records,
+    .lock = "lock",
     .salvage = salvage_cursor,
     .outcome = "kept its intact records; some rows may be forwarded again"};
 const struct file_kind receipts_file_kind = {
-    verify_records, repair_receipts_file, .accepts = has_intact_records,
+    verify_content,
+    repair_records,
+    .accepts = has_intact_records,
+    .lock = "receipts.lock",
     .salvage = salvage_receipts,
     .outcome = "kept its intact records; rows that a gateway repeats may be "
                "stored twice"};
 const struct file_kind uplinks_file_kind = {
-    verify_records, repair_in_locked_directory, .accepts = has_intact_records,
+    verify_content,
+    repair_records,
+    .accepts = has_intact_records,
+    .lock = "lock",
     .salvage = salvage_uplinks,
     .outcome = "the frames after the damage can no longer be decoded"};

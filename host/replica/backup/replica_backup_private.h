@@ -265,7 +265,10 @@ struct file_kind {
      */
     int (*salvage)(struct qres_cell bytes, struct qres_buffer *intact);
     const char *outcome; /* of such a repair */
+    const char *lock;    /* of its writer, beside it; NULL: .lock-NAME */
 };
+
+int verify_content(const struct examined_file *file, struct fault *damage);
 
 extern const struct file_kind segment_file_kind;
 extern const struct file_kind day_file_kind;

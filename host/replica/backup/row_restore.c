@@ -405,15 +405,34 @@ static bool is_chosen_alert(const struct stream_restore *work,
                             const struct series_row *row) {
     const struct row_restore *all = work->all;
     struct series_key_reader reader;
+    const struct qres_cell stream =
+        series_key_value(&reader, row->key, qres_cell_of("stream"));
 
-    if (all->measurement != NULL ? strcmp(all->measurement, ALERT_STREAM) == 0
-                                 : all->database == NULL) {
-        return true;
+    return name_table_find(work->chosen, stream) != NAME_NONE ||
+           (all->measurement != NULL
+                ? strcmp(all->measurement, ALERT_STREAM) == 0
+                : all->database == NULL);
+}
+
+static int deliver_if_missing(struct stream_restore *work,
+                              struct series_restore *series,
+                              const struct series_row *row) {
+    const bool is_alert = strcmp(work->stream, ALERT_STREAM) == 0;
+    struct row_restore *all = work->all;
+
+    if ((is_alert && !is_chosen_alert(work, row)) ||
+        take_live_row(series, row)) {
+        all->present_count += !is_alert;
+        return QRES_OK;
     }
-    return name_table_find(
-               work->chosen,
-               series_key_value(&reader, row->key, qres_cell_of("stream"))) !=
-           NAME_NONE;
+    if (skip_expired_hour(work, row->key, row->time_ns)) {
+        work->skipped_row_count++;
+        return QRES_OK;
+    }
+    all->alert_count += is_alert;
+    all->row_count += !is_alert;
+    all->unmerged_count += !series_row_can_merge(row);
+    return row_delivery_put(&series->delivery, row, work->fault);
 }
 
 static int deliver_missing_rows(struct stream_restore *work,
@@ -442,21 +461,7 @@ static int deliver_missing_rows(struct stream_restore *work,
     RETURN_IF_ERROR(series_scan_next(series->live, &series->next_live, fault));
     while (row != NULL) {
         RETURN_IF_ERROR(find_live_keys(series, row->time_ns, fault));
-        if (strcmp(work->stream, ALERT_STREAM) == 0) {
-            if (is_chosen_alert(work, row) && !take_live_row(series, row)) {
-                RETURN_IF_ERROR(
-                    row_delivery_put(&series->delivery, row, fault));
-                all->alert_count++;
-            }
-        } else if (take_live_row(series, row)) {
-            all->present_count++;
-        } else if (skip_expired_hour(work, row->key, row->time_ns)) {
-            work->skipped_row_count++;
-        } else {
-            RETURN_IF_ERROR(row_delivery_put(&series->delivery, row, fault));
-            all->row_count++;
-            all->unmerged_count += !series_row_can_merge(row);
-        }
+        RETURN_IF_ERROR(deliver_if_missing(work, series, row));
         RETURN_IF_ERROR(series_scan_next(series->saved, &row, fault));
     }
     return QRES_OK;

@@ -59,8 +59,7 @@ static bool is_private_to_owner(const struct examined_file *file) {
            stat(file->state, &facts) == 0 && facts.st_uid != geteuid();
 }
 
-static int verify_content(const struct examined_file *file,
-                          struct fault *damage) {
+int verify_content(const struct examined_file *file, struct fault *damage) {
     const struct state_entry *entry =
         state_entry_find(examined_name(file), false);
     struct qres_buffer bytes = {0};
