@@ -268,14 +268,14 @@ static int survey_journal(struct history_pass *pass, struct qres_cell file,
         if (!alert_journal_line(file, &at, line)) {
             continue;
         }
-        if ((rest = alert_line_rest(line, JOURNAL_STORED)) != NULL &&
+        if ((rest = skip_start(line, JOURNAL_STORED)) != NULL &&
             scalar_parse_integer(rest, 0, ALERT_TIME_MAX_S, lost_s)) {
             *stored_size = at;
             name_table_free(&pass->marked);
-        } else if ((rest = alert_line_rest(line, JOURNAL_DISCARDED)) != NULL &&
+        } else if ((rest = skip_start(line, JOURNAL_DISCARDED)) != NULL &&
                    *stored_size == 0) {
             (void)scalar_parse_integer(rest, 0, ALERT_TIME_MAX_S, lost_s);
-        } else if ((rest = alert_line_rest(line, JOURNAL_MARKED)) != NULL &&
+        } else if ((rest = skip_start(line, JOURNAL_MARKED)) != NULL &&
                    name_table_add(&pass->marked,
                                   ID_CELL(strtoull(rest, NULL, 16))) ==
                        NAME_NONE) {
@@ -298,7 +298,7 @@ static int store_records(struct history_pass *pass, struct qres_cell file,
         if (!alert_journal_line(file, &at, line)) {
             continue;
         }
-        if (is_new && (rest = alert_line_rest(line, JOURNAL_DROPPED)) != NULL) {
+        if (is_new && (rest = skip_start(line, JOURNAL_DROPPED)) != NULL) {
             *has_stored = true;
             if (name_table_add(&pass->dropped, qres_cell_of(rest)) ==
                 NAME_NONE) {

@@ -85,9 +85,9 @@ static void replay_journal(struct qres_cell file, struct alert_list *list) {
         if (!alert_journal_line(file, &at, line)) {
             continue;
         }
-        if ((rest = alert_line_rest(line, JOURNAL_DROPPED)) != NULL) {
+        if ((rest = skip_start(line, JOURNAL_DROPPED)) != NULL) {
             (void)name_table_add(&dropped, qres_cell_of(rest));
-        } else if ((rest = alert_line_rest(line, JOURNAL_DISCARDED)) != NULL) {
+        } else if ((rest = skip_start(line, JOURNAL_DISCARDED)) != NULL) {
             if (scalar_parse_integer(rest, list->discarded_s, ALERT_TIME_MAX_S,
                                      &time_s)) {
                 list->discarded_s = time_s;

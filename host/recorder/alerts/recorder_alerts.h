@@ -165,6 +165,11 @@ void *alert_pack_strings(size_t size, const char **const *texts, size_t count);
 /* One allocation holds the copy and its strings. NULL without memory. */
 struct alert *alert_copy(const struct alert *alert);
 
+/* What follows `start`, or NULL if the text does not begin with it. */
+static inline const char *skip_start(const char *text, const char *start) {
+    return strncmp(text, start, strlen(start)) == 0 ? text + strlen(start)
+                                                    : NULL;
+}
 /* Splits a line at its first tabs. False if it has too few fields. */
 bool alert_split(char *line, char **fields, size_t count);
 /* Writes a line with its line feed and a NUL byte. Returns its length. */

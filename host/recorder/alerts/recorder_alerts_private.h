@@ -43,11 +43,6 @@ int64_t alert_list_discarded_s(const struct alert_list *list);
 #define JOURNAL_MARKED    "marked\t"
 #define JOURNAL_STORED    "stored\t"
 
-/* What follows `start`, or NULL if the line does not begin with it. */
-static inline const char *alert_line_rest(const char *line, const char *start) {
-    return strncmp(line, start, strlen(start)) == 0 ? line + strlen(start)
-                                                    : NULL;
-}
 /* Expands the line at `*at`, and moves past it. False if it is invalid. */
 bool alert_journal_line(struct qres_cell file, size_t *at,
                         char line[ALERT_RECORD_SIZE]);

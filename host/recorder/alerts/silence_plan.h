@@ -26,7 +26,7 @@ struct silence_plan {
     /* Matching a stream reads files, so each is matched once. */
     struct name_table streams;
     ARRAY(const char *) fields; /* by stream: a pattern, or NULL for none */
-    char words[];               /* of the selector */
+    char words[]; /* of the selector; 8 bytes longer than its text */
 };
 
 /* Copies the terms. Returns NULL with the remedy if they are invalid. */

@@ -36,20 +36,18 @@ struct alert_query {
     struct json json;
 };
 
-static bool parse_time(const char *text, int64_t *time_ms) {
-    return scalar_parse_integer(text, INT64_MIN, INT64_MAX, time_ms);
-}
-
 static bool parse_parameter(struct alert_query *query, const char *word) {
-    if (strncmp(word, "stream=", strlen("stream=")) == 0) {
-        return database_resolve_stream(query->state, word + strlen("stream="),
-                                       query->stream);
+    const char *stream = skip_start(word, "stream=");
+    const char *from = skip_start(word, "from=");
+    const char *to = skip_start(word, "to=");
+
+    if (stream != NULL) {
+        return database_resolve_stream(query->state, stream, query->stream);
     }
-    if (strncmp(word, "from=", strlen("from=")) == 0) {
-        return parse_time(word + strlen("from="), &query->from_ms);
-    }
-    if (strncmp(word, "to=", strlen("to=")) == 0) {
-        return parse_time(word + strlen("to="), &query->to_ms);
+    if (from != NULL || to != NULL) {
+        return scalar_parse_integer(
+            from != NULL ? from : to, INT64_MIN, INT64_MAX,
+            from != NULL ? &query->from_ms : &query->to_ms);
     }
     query->is_active_only = strcmp(word, "active=yes") == 0;
     return query->is_active_only;

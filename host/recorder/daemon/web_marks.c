@@ -194,15 +194,6 @@ bool web_covers_silence(const struct web_call *call,
            strcmp(scope, mark->plan->terms.scope) == 0;
 }
 
-static bool has_wildcard(const struct series_selector *selector) {
-    bool is_found = strchr(selector->target, PATTERN_ANY) != NULL;
-
-    for (size_t i = 0; i < selector->tag_count; i++) {
-        is_found |= strchr(selector->tags[i].pattern, PATTERN_ANY) != NULL;
-    }
-    return is_found;
-}
-
 struct plan_search {
     struct silence_plan *plan;
     const struct alert_marks *marks;
@@ -227,10 +218,11 @@ static const char *find_unknown_part(struct hook *hook,
         [PLAN_SERIES] = NULL};
     const struct behaviour_set *known = hook->behaviours;
     struct plan_search search = {plan, &hook->alerts.marks, PLAN_NOTHING};
+    const size_t size = strlen(plan->terms.selector);
     char label[SERIES_LABEL_SIZE] = "";
 
     /* A new recorder has only future series, and a full one forgets some. */
-    if (plan->terms.selector[0] == '\0' || has_wildcard(&plan->selector) ||
+    if (size == 0 || memchr(plan->words, PATTERN_ANY, size + 8) != NULL ||
         known->budget.count == 0 || known->budget.count >= known->budget.max) {
         return NULL;
     }

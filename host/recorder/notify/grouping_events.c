@@ -384,14 +384,11 @@ void grouping_fold(struct notifier_target *target) {
     for (struct notify_entry *entry = queue->entries.first;
          entry != NULL && target->config.type->is_grouping;
          entry = entry->order.next) {
-        const uint64_t serial =
-            entry->pacing.group != 0 &&
-                    ((entry->waiting & ~entry->running) >> target->lane & 1) !=
-                        0
-                ? absorb_earlier(queue, entry, target->lane)
-                : 0;
+        const unsigned idle = entry->waiting & ~entry->running;
+        uint64_t serial;
 
-        if (serial != 0) {
+        if (entry->pacing.group != 0 && (idle >> target->lane & 1) != 0 &&
+            (serial = absorb_earlier(queue, entry, target->lane)) != 0) {
             notify_print_tally(queue, entry, target->lane, serial);
         }
     }

@@ -94,12 +94,6 @@ static void begin_line(struct prose *out, const char *text) {
     put_words(out, text);
 }
 
-/* The rest of a text that starts with `start`; or NULL. */
-static const char *skip_start(const char *text, const char *start) {
-    return strncmp(text, start, strlen(start)) == 0 ? text + strlen(start)
-                                                    : NULL;
-}
-
 /* ---- times -------------------------------------------------------------- */
 
 const char *message_format_time(int64_t time_s, char out[MESSAGE_TIME_SIZE]) {

@@ -41,8 +41,7 @@ void notify_route_describe(const struct notify_queue *queue,
 bool notification_reports_target(const struct notification *notification) {
     return notification->class == NOTIFY_FAILURE &&
            strstr(notification->kind, "protected") != NULL &&
-           strncmp(notification->series, NOTIFY_REPORT_PREFIX,
-                   strlen(NOTIFY_REPORT_PREFIX)) == 0;
+           skip_start(notification->series, NOTIFY_REPORT_PREFIX) != NULL;
 }
 
 unsigned notify_route_select(const struct notify_queue *queue,

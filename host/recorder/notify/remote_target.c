@@ -83,40 +83,21 @@ static void on_remote_end(void *context, const struct child_result *result) {
     free(context);
 }
 
-static void close_payload(FILE *out, char **payload) {
-    if (fclose(out) != 0) {
-        free(*payload);
-        *payload = NULL;
-    }
-}
-
-/* Replaces `payload`, which is NULL afterwards if memory is short. */
-static void apply_template(const char *template, char **payload, size_t *size) {
-    char *standard = *payload;
-    FILE *out;
-
-    *payload = NULL;
-    out = open_memstream(payload, size);
-    if (out != NULL) {
-        body_template_write(template, standard, out);
-        close_payload(out, payload);
-    }
-    free(standard);
-}
-
-/* The caller frees it. NULL without memory. */
-static char *make_payload(const struct remote_target *target,
-                          const struct notification *notification,
-                          size_t *size) {
+/* With `standard`, it fills the template. NULL without memory. */
+static char *print_payload(const struct remote_target *target,
+                           const struct notification *notification,
+                           const char *standard, size_t *size) {
     char *payload = NULL;
     FILE *out = open_memstream(&payload, size);
 
-    if (out != NULL) {
+    if (out != NULL && standard != NULL) {
+        body_template_write(target->template, standard, out);
+    } else if (out != NULL) {
         remote_payload_write(&target->request, notification, out);
-        close_payload(out, &payload);
     }
-    if (payload != NULL && target->template != NULL) {
-        apply_template(target->template, &payload, size);
+    if (out != NULL && fclose(out) != 0) {
+        free(payload);
+        return NULL;
     }
     return payload;
 }
@@ -177,9 +158,17 @@ static void start_remote_run(struct remote_target *target,
 }
 
 static void send_remote(void *context, struct notify_delivery *delivery) {
+    struct remote_target *target = context;
     size_t size = 0;
-    char *payload = make_payload(context, delivery->notification, &size);
+    char *payload = print_payload(target, delivery->notification, NULL, &size);
 
+    if (payload != NULL && target->template != NULL) {
+        char *standard = payload;
+
+        payload =
+            print_payload(target, delivery->notification, standard, &size);
+        free(standard);
+    }
     if (payload == NULL) {
         delivery->on_done(delivery, DELIVERY_FAILED, "out of memory");
     } else if (size > REMOTE_PAYLOAD_MAX) {
