@@ -77,7 +77,12 @@ static uint64_t stamp_of_facts(const struct stat *facts) {
                                 facts->st_mode,
                                 (uint64_t)facts->st_mtime,
                                 (uint64_t)facts->st_ctime,
-                                (uint64_t)facts->st_ctim.tv_nsec};
+#ifdef __APPLE__
+                                (uint64_t)facts->st_ctimespec.tv_nsec
+#else
+                                (uint64_t)facts->st_ctim.tv_nsec
+#endif
+    };
     struct qres_blake3 hash;
     uint8_t bytes[8];
 
