@@ -99,7 +99,8 @@ def wording():
 def contains(part, whole):
     if part in whole:
         return True
-    if isinstance(part, bytes) and isinstance(whole, bytes):
+    # Compressed bytes can spell a new phrase by chance, so they are never a message.
+    if isinstance(part, bytes) and isinstance(whole, bytes) and b"\0" not in whole:
         part, whole = part.decode("latin-1"), whole.decode("latin-1")
     return (isinstance(whole, str) and whole != ""
             and wording().has_changed(part, whole))
