@@ -306,6 +306,19 @@ def a_rule_for_an_alarm_adds_no_second_message(site):
     assert site.hook.kinds() == ["firing", "recovered"], site.hook.accepted
 
 
+def only_the_silence_of_an_alarm_withholds_an_alarm(site):
+    start(site, "--watch-days", "0")
+    send(site, NOON + 5, "z low=false,leak=false")
+    at = NOON + 2 * DAY_S
+    assert list_kinds(send(site, at, "z low=true,leak=false")) == ["incident"]
+    for is_alarm, kinds in (False, ["incident"]), (True, []):
+        (alert,) = (each for each in site.active() if each["is_alarm"] == is_alarm)
+        site.post(f"/api/v1/alerts/{alert['id']}/silence?for=7d")
+        at += 60
+        send(site, at, "z leak=false")
+        assert list_kinds(send(site, at + 5, "z leak=true")) == kinds
+
+
 def a_flapping_alarm_is_summarised(site):
     start(site, "--webhook-group", "yes")
     for minute in range(1, 160):
@@ -364,6 +377,7 @@ CASES = [
     a_sensor_that_sends_only_its_alarm_notifies_each_time,
     equal_pauses_of_an_alarm_become_sampling,
     a_rule_for_an_alarm_adds_no_second_message,
+    only_the_silence_of_an_alarm_withholds_an_alarm,
     a_flapping_alarm_is_summarised,
     smoke_does_not_wait_for_a_leak,
     another_state_alerts_on_its_first_change_after_a_day,

@@ -37,10 +37,9 @@ static const struct alert_mark *choose_longer(const struct alert_mark *a,
     return a == NULL || (b != NULL && b->time_s > a->time_s) ? b : a;
 }
 
-/* The longest among the silence of the key and the planned ones. */
-static const struct alert_mark *find_silence(const struct alert_marks *marks,
-                                             const struct alert_key *key) {
-    const struct alert_mark *found = alert_marks_find(marks, alert_key_id(key));
+static const struct alert_mark *find_plan(const struct alert_marks *marks,
+                                          const struct alert_key *key) {
+    const struct alert_mark *found = NULL;
 
     for (size_t i = 0; i < marks->count && marks->items[i].id <= PLAN_ID_MAX;
          i++) {
@@ -52,6 +51,13 @@ static const struct alert_mark *find_silence(const struct alert_marks *marks,
         }
     }
     return found;
+}
+
+/* The longest among the silence of the key and the planned ones. */
+static const struct alert_mark *find_silence(const struct alert_marks *marks,
+                                             const struct alert_key *key) {
+    return choose_longer(alert_marks_find(marks, alert_key_id(key)),
+                         find_plan(marks, key));
 }
 
 const struct alert_mark *alert_marks_cover_key(const struct alert_marks *marks,
@@ -103,6 +109,11 @@ const struct alert_mark *alert_marks_cover(const struct alert_marks *marks,
     const char *list = alert->incident.columns;
     unsigned faults = alert->incident.kinds & ((1u << ALERT_STORM) - 1);
 
+    /* The silence of a flat battery must not hide the leak that follows. */
+    if (mark != NULL && mark->plan == NULL && incident_is_alarm(alert) &&
+        !incident_is_alarm(mark->alert)) {
+        mark = find_plan(marks, &alert->key);
+    }
     if (mark != NULL || marks->count == 0 ||
         alert->key.kind != ALERT_INCIDENT) {
         return mark;
