@@ -319,6 +319,16 @@ def only_the_silence_of_an_alarm_withholds_an_alarm(site):
         assert list_kinds(send(site, at + 5, "z leak=true")) == kinds
 
 
+def a_rule_for_other_targets_hides_no_alarm(site):
+    tech = Web()
+    start(site, "--webhook-name", "owner", *tech.options, "--webhook-name", "tech",
+          "--notify-to", "owner", "--rule", "flags: z:* = true to tech",
+          "--rule", "wet: z:leak = true to owner")
+    assert list_kinds(send(site, NOON + 5, "z smoke=true")) == ["incident"]
+    assert list_kinds(send(site, NOON + 15, "z leak=true")) == ["firing"]
+    assert tech.kinds() == ["firing"] * 2, tech.accepted
+
+
 def a_flapping_alarm_is_summarised(site):
     start(site, "--webhook-group", "yes")
     for minute in range(1, 160):
@@ -378,6 +388,7 @@ CASES = [
     equal_pauses_of_an_alarm_become_sampling,
     a_rule_for_an_alarm_adds_no_second_message,
     only_the_silence_of_an_alarm_withholds_an_alarm,
+    a_rule_for_other_targets_hides_no_alarm,
     a_flapping_alarm_is_summarised,
     smoke_does_not_wait_for_a_leak,
     another_state_alerts_on_its_first_change_after_a_day,

@@ -67,7 +67,7 @@ struct hook_quota {
     unsigned count;
 };
 
-/* For report_rule(): the node of any rule that fires for the series. */
+/* For report_rule(): any firing rule that reaches the usual targets. */
 #define HOOK_ANY_RULE UINT64_MAX
 
 struct hook {
@@ -75,6 +75,8 @@ struct hook {
     /* The notification queue; NULL without targets. */
     void (*queue)(void *context, const struct hook_event *event);
     void (*on_queue_unsynced)(void *context); /* a sync of its file failed */
+    /* Whether a rule's `to`, or NULL, selects all that receive incidents. */
+    bool (*reaches_usual_targets)(void *context, const char *to);
     void *queue_context;
     const char *queue_path;        /* of its file; or NULL */
     unsigned omitted_classes;      /* that the listener does not receive */

@@ -33,7 +33,7 @@ int state_of_word(struct qres_cell word) {
     return -1;
 }
 
-/* A rule that fires for the series has told those whom its author chose. */
+/* A rule that fires for the series may have told the same people. */
 static bool has_firing_rule(struct hook *hook, struct alert_key key) {
     struct rule_report report;
 

@@ -132,6 +132,15 @@ static void queue_notification(struct notifier *notifier,
     }
 }
 
+static bool reaches_usual_targets(void *context, const char *to) {
+    const struct notifier *notifier = context;
+    const struct notification usual = {.class = NOTIFY_INCIDENT};
+    const struct notification rule = {.class = NOTIFY_RULE, .to = to};
+
+    return (notify_route_select(&notifier->queue, &usual) &
+            ~notify_route_select(&notifier->queue, &rule)) == 0;
+}
+
 /* ---- overflow ----------------------------------------------------------- */
 
 /* The counts still grow while the report waits, so each attempt words them. */
@@ -710,6 +719,7 @@ void notifier_open(struct notifier *notifier, const struct settings *settings,
     notifier->phase = NOTIFIER_OPEN;
     hook->queue = on_hook_event;
     hook->on_queue_unsynced = on_queue_unsynced;
+    hook->reaches_usual_targets = reaches_usual_targets;
     hook->queue_context = notifier;
     hook->queue_path = notifier->file.path;
 }

@@ -249,6 +249,16 @@ struct rule_report rule_series_report_end(const struct rule_set *set,
     return report;
 }
 
+static bool is_selected(const struct hook *hook,
+                        const struct rule_series *series, uint64_t node) {
+    if (node != HOOK_ANY_RULE) {
+        return node == series->node;
+    }
+    return hook->queue == NULL ||
+           hook->reaches_usual_targets(hook->queue_context,
+                                       series->rule->setting->targets);
+}
+
 struct rule_series *rule_find_alerting(struct rule_set *set,
                                        const struct alert_key *key) {
     for (const struct rule *rule = rule_set_next(set, NULL); rule != NULL;
@@ -261,8 +271,7 @@ struct rule_series *rule_find_alerting(struct rule_set *set,
         if (series != NULL &&
             (key->node == 0 ? series->loss == LOSS_REPORTED
                             : series->phase == RULE_FIRING &&
-                                  (key->node == series->node ||
-                                   key->node == HOOK_ANY_RULE))) {
+                                  is_selected(set->hook, series, key->node))) {
             return series;
         }
     }
