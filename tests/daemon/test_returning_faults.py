@@ -329,6 +329,27 @@ def a_rule_for_other_targets_hides_no_alarm(site):
     assert tech.kinds() == ["firing"] * 2, tech.accepted
 
 
+def an_alarm_without_its_off_notifies_again(site):
+    start(site, "--rule", "fire: rf:smoke{id=b} = 1")
+    ruled = [], ["firing"], ["incident"], ["incident"]
+    for hours, kinds in zip((0, 1.5, 24, 72), ruled):
+        at, is_on = NOON + 5 + int(hours * HOUR), hours != 0
+        for name, wanted in ("a", ["incident"] * is_on), ("b", kinds):
+            row, at = f"rf,id={name} smoke={is_on:d}", at + 10
+            sent = list_kinds(send(site, at, row))
+            assert [x for x in sent if x in ("incident", "firing")] == wanted, sent
+
+
+def heartbeats_repeat_no_alarm(site):
+    start(site)
+    for minute in (*range(1, 360, 60), 320, *range(361, 700, 60)):
+        send(site, NOON + 60 * minute, f"z leak={minute >= 320}")
+    for minute in 700, 701, 2000:
+        send(site, NOON + 60 * minute, entity("flur", "smoke")(minute > 700))
+    sent = [each for each in site.hook.accepted if "detected" in each["message"]]
+    assert list_kinds(sent) == ["incident"] * 2, sent
+
+
 def a_flapping_alarm_is_summarised(site):
     start(site, "--webhook-group", "yes")
     for minute in range(1, 160):
@@ -389,6 +410,8 @@ CASES = [
     a_rule_for_an_alarm_adds_no_second_message,
     only_the_silence_of_an_alarm_withholds_an_alarm,
     a_rule_for_other_targets_hides_no_alarm,
+    an_alarm_without_its_off_notifies_again,
+    heartbeats_repeat_no_alarm,
     a_flapping_alarm_is_summarised,
     smoke_does_not_wait_for_a_leak,
     another_state_alerts_on_its_first_change_after_a_day,

@@ -16,7 +16,8 @@
 #include "text_csv.h"
 
 #define CONSTANT_S      86400
-#define CHANGE_WINDOW_S 3600 /* further findings join its incident */
+#define HEARTBEAT_MAX_S 46800 /* 13 hours */
+#define CHANGE_WINDOW_S 3600  /* further findings join its incident */
 
 int state_of_word(struct qres_cell word) {
     static const char words[][6] = {"off", "on", "false", "true"};
@@ -43,11 +44,11 @@ static bool has_firing_rule(struct hook *hook, struct alert_key key) {
 
 static void report_state(const struct row_check *check,
                          const struct gauge *gauge,
-                         struct incident_finding finding) {
+                         struct incident_finding finding, bool rules_miss_it) {
     finding.onset_s = check->time_s;
     finding.until_s = check->time_s + (finding.is_alarm ? 0 : CHANGE_WINDOW_S);
     finding.is_late = check->is_late;
-    if (!has_firing_rule(check->hook, finding.key)) {
+    if (rules_miss_it || !has_firing_rule(check->hook, finding.key)) {
         monitor_report_anomaly(check, gauge, finding.text, QRES_ANOMALY_ONE);
         incident_add(&check->hook->alerts, &finding);
     }
@@ -55,13 +56,24 @@ static void report_state(const struct row_check *check,
 
 /* ---- alarms ------------------------------------------------------------- */
 
+/* Whether it repeats its value after a pause that suggests a missing "off". */
+static bool repeats_late(const struct series_habits *habits, int64_t time_s) {
+    return habits->seen_s == time_s && habits->moved_s != time_s &&
+           (habits->traits & TRAIT_ENTITY) == 0 &&
+           habits->step_s != habits->interval_s &&
+           habits->step_s >
+               i64_min(3 * habits_former_interval_s(habits), HEARTBEAT_MAX_S);
+}
+
 /*
  * Some detectors send only their alarm, so a pause is all that ends one. Smoke
  * cannot wait for a third sample, so no first pause counts as sampling.
  */
 static bool is_another_alarm(const struct series_habits *habits,
-                             const struct alert *present) {
-    if (habits == NULL || (habits->traits & TRAIT_CHANGED) != 0) {
+                             const struct alert *present, int64_t time_s) {
+    if (habits == NULL || (present != NULL && present->start_s == time_s) ||
+        ((habits->traits & TRAIT_CHANGED) != 0 &&
+         !repeats_late(habits, time_s))) {
         return false;
     }
     return alarm_is_new(
@@ -118,7 +130,7 @@ void gauge_check_alarm(const struct row_check *check, struct gauge *gauge,
         return;
     }
     present = incident_find_alarm(&hook->alerts, &key);
-    is_another = is_another_alarm(habits, present);
+    is_another = is_another_alarm(habits, present, check->time_s);
     if (is_another && !check->is_late) {
         incident_clear_alarm(&hook->alerts, key, check->time_s, true);
     }
@@ -129,7 +141,8 @@ void gauge_check_alarm(const struct row_check *check, struct gauge *gauge,
              : present == NULL || present->incident.state == INCIDENT_LATE)) {
         report_state(check, gauge,
                      (struct incident_finding){key, .text = texts[gauge->alarm],
-                                               .is_alarm = true});
+                                               .is_alarm = true},
+                     is_another && (habits->traits & TRAIT_CHANGED) != 0);
     }
 }
 
@@ -198,6 +211,7 @@ bool gauge_check_first_change(const struct row_check *check,
                    : word;
     }
     (void)snprintf(text, sizeof text, "changed to %s for the first time", word);
-    report_state(check, gauge, (struct incident_finding){key, .text = text});
+    report_state(check, gauge, (struct incident_finding){key, .text = text},
+                 false);
     return true;
 }
