@@ -239,6 +239,9 @@ ALARMS = (
     (lambda x: f"zigbee,topic=sink battery=90,water_leak={x}", "leak"),
     (lambda x: f"zigbee,topic=hall smoke={x}", "smoke"),
     (lambda x: f"boiler gasAlarm={x:d}i", "gas"),
+    (lambda x: f"zigbee,topic=stove gas={x}", "gas"),
+    (lambda x: f"attic co_alarm={x:d}", "gas"),
+    (lambda x: f"gas alarm={x:d}", "gas"),
     (lambda x: f"garage carbon_monoxide={x:.1f}", "gas"),
     (lambda x: f'smoke,room=attic state="{"ON" if x else "OFF"}"', "smoke"),
     (lambda x: f"shelly flood:0.alarm={x}", "leak"),
@@ -248,6 +251,10 @@ ALARMS = (
 OTHER_STATES = (
     lambda x: f"zigbee,topic=smoke battery_low={x}",
     lambda x: f"house vegas={x}",
+    lambda x: f"burner gas={x:d}",
+    lambda x: f"office co2_alarm={x}",
+    lambda x: f"heater ECO_ALARM={x}",
+    lambda x: f"air co={x}",
     entity("smoke", "battery"),
     entity("gas", "outlet", "switch"),
 )

@@ -123,8 +123,8 @@ void gauge_check_alarm(const struct row_check *check, struct gauge *gauge,
     }
     if (!is_named) {
         gauge->class_version = hook->names.class_changes + 1;
-        gauge->alarm =
-            (uint8_t)series_find_alarm(&hook->names, key.stream, series);
+        gauge->alarm = (uint8_t)series_find_alarm(&hook->names, key.stream,
+                                                  series, gauge->is_boolean);
     }
     if (gauge->alarm == ALARM_NONE || gauge_is_ignored(check, gauge)) {
         return;
@@ -202,8 +202,8 @@ bool gauge_check_first_change(const struct row_check *check,
         }
         (void)snprintf(number, sizeof number, "%.7g", value);
         word = number;
-    } else if (series_find_alarm(&check->hook->names, key.stream, series) !=
-               ALARM_NONE) {
+    } else if (series_find_alarm(&check->hook->names, key.stream, series,
+                                 gauge->is_boolean) != ALARM_NONE) {
         return false;
     } else {
         word = display_name_state(&name, word) != NULL

@@ -80,18 +80,47 @@ bool series_is_radio(const char *stream, const char *label) {
     return series_is_named(stream, label, terms);
 }
 
-/* Leaves in `size` what precedes the words that name no quantity. */
-static enum alarm_type find_named_alarm(const char *name, size_t *size) {
-    static const char *const fillers[] = {"alarm",    "alert",  "detected",
-                                          "detector", "sensor", "state",
-                                          "status",   "value",  NULL};
-    static const char *const gases[] = {"gas", "gasleak", "carbonmonoxide",
-                                        NULL};
+static const char *const alarm_words[] = {"alarm",    "alert",  "detected",
+                                          "detector", "sensor", NULL};
+
+/* Other terms may skip a digit or follow a capital, but CO2 and ECO do not. */
+static bool remove_co(const char *name, size_t *size) {
+    size_t at = *size;
+
+    if (!remove_term(name, &at, "co") || name[at + 2] == '2' ||
+        (at != 0 && isupper((unsigned char)name[at - 1]))) {
+        return false;
+    }
+    *size = at;
+    return true;
+}
+
+/*
+ * Leaves in `size` what precedes the words that name no quantity. A bare `gas`
+ * is also a meter or a burner, so it counts only with `accepts_gas`.
+ */
+static enum alarm_type find_named_alarm(const char *name, size_t *size,
+                                        bool accepts_gas) {
+    static const char *const fillers[] = {"state", "status", "value", NULL};
+    static const char *const prefixes[] = {"alarm", "leak", NULL};
+    static const char *const gases[] = {"gasleak", "carbonmonoxide", NULL};
     static const char *const smokes[] = {"smoke", NULL};
     static const char *const leaks[] = {"leak", "leakage", "waterleak", "flood",
                                         NULL};
+    bool has_word = false;
+    bool is_gas;
 
-    while (remove_any(name, size, fillers)) {
+    for (size_t before = 0; before != *size;) {
+        before = *size;
+        has_word |= remove_any(name, size, alarm_words);
+        (void)remove_any(name, size, fillers);
+    }
+    is_gas = remove_term(name, size, "gas");
+    if (is_gas || remove_co(name, size)) {
+        return has_word || (is_gas && accepts_gas) ||
+                       ends_with_any(name, *size, prefixes)
+                   ? ALARM_GAS
+                   : ALARM_NONE;
     }
     if (ends_with_any(name, *size, gases)) {
         return ALARM_GAS;
@@ -103,10 +132,13 @@ static enum alarm_type find_named_alarm(const char *name, size_t *size) {
 }
 
 enum alarm_type series_find_alarm(const struct display_names *names,
-                                  const char *stream, const char *label) {
+                                  const char *stream, const char *label,
+                                  bool is_boolean) {
     size_t end = strcspn(label, "{");
     size_t size = end;
-    enum alarm_type type = find_named_alarm(label, &size);
+    const bool accepts_gas =
+        is_boolean || ends_with_any(label, end, alarm_words);
+    enum alarm_type type = find_named_alarm(label, &size, accepts_gas);
     struct display_name name;
 
     display_name_find(names, stream, label, &name);
@@ -120,7 +152,7 @@ enum alarm_type series_find_alarm(const struct display_names *names,
     }
     if (name.device_class[0] != '\0') {
         size = strlen(name.device_class);
-        return find_named_alarm(name.device_class, &size);
+        return find_named_alarm(name.device_class, &size, true);
     }
     if (size != 0) {
         return type;
@@ -128,10 +160,11 @@ enum alarm_type series_find_alarm(const struct display_names *names,
     /* The field has a name such as `alarm`, so a tag or the stream decides. */
     for (label += end; *label != '\0' && type == ALARM_NONE; label += end) {
         size = end = 1 + strcspn(label + 1, ",");
-        type = find_named_alarm(label, &size);
+        type = find_named_alarm(label, &size, accepts_gas);
     }
     size = strcspn(stream, "@");
-    return type != ALARM_NONE ? type : find_named_alarm(stream, &size);
+    return type != ALARM_NONE ? type
+                              : find_named_alarm(stream, &size, accepts_gas);
 }
 
 /* Outages and weekends without samples do not show that a value can rest. */

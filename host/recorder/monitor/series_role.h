@@ -27,7 +27,8 @@ enum alarm_type { ALARM_NONE, ALARM_LEAK, ALARM_SMOKE, ALARM_GAS };
 
 /* What a state of 0 and 1 is an alarm for, by its device class or its name. */
 enum alarm_type series_find_alarm(const struct display_names *names,
-                                  const char *stream, const char *label);
+                                  const char *stream, const char *label,
+                                  bool is_boolean);
 /*
  * Whether the name of its quantity ends with one of the terms, which are in
  * lower case and end with NULL. `label` is as in the key of an alert.

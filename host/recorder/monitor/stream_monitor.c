@@ -624,6 +624,7 @@ static void check_cell(const struct row_check *check,
 
     row_behaviour_put_cell(check, column, cell, real);
     if (state >= 0) {
+        gauge->is_boolean = true;
         real = state;
         cell = qres_cell_of(state != 0 ? "1" : "0");
     }
@@ -781,6 +782,7 @@ static void check_value(const struct row_check *check, uint32_t number,
     if (gauge == NULL || !(is_exact || gauge->has_learner)) {
         return;
     }
+    gauge->is_boolean |= field == &state;
     if (next != NULL) {
         PREFETCH(next)
     }

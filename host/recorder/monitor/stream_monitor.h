@@ -349,6 +349,7 @@ struct gauge {
     bool is_temperature : 1;
     bool is_load : 1;    /* power, current or light */
     bool is_numeric : 1; /* it has had a value other than 0 and 1 */
+    bool is_boolean : 1; /* it has had a Boolean, or a word for one */
     uint8_t alarm;       /* enum alarm_type */
 };
 
