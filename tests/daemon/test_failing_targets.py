@@ -416,12 +416,15 @@ CONFIRMATIONS = (
     '{"id":25,"message":"{\\"ok\\":false}","extras":{"ok":false}}',  # Gotify, ntfy
     "<?xml version='1.0'?>\n<TwilioResponse><Body>a</Body></TwilioResponse>",
     '{"success":true,"data":{"success":false}}',
+    '{"errcode":0,"errmsg":"ok","code":200,"status":"sent"}',  # WeCom, DingTalk
     "<PublishResponse/>")
 REFUSALS = (
     '{"ok":false,"error":"not_in_channel s3cret"}',
     '\ufeff {\n "error": {"ok": true},\n "ok" : false,\n "log": "' + 5000 * "x" + '"}',
     '{"message":{"text":"' + 200000 * "x" + '"},"ok":false}',
     '{"success":false,"quotaRemaining":0,"error":"Out of quota"}',  # Textbelt
+    '{"status":"error"}',
+    '{"errcode":93000,"errmsg":"invalid webhook url"}',
     "OK (not found)",
     "Webhook message delivery failed with error: Microsoft Teams endpoint returned")
 PAGES = (

@@ -172,15 +172,25 @@ static bool is_web_page(const char *body) {
     return is_page;
 }
 
-/* Slack's API, Textbelt, Healthchecks and Teams refuse with status 200. */
+/* Slack's API, Textbelt, WeCom, Teams and others refuse with status 200. */
 static bool is_refusal(const char *body) {
+    static const char *const refusals[][2] = {{"\"ok\"", "false"},
+                                              {"\"success\"", "false"},
+                                              {"\"status\"", "\"error\""}};
     struct json_scanner scanner = {.input = qres_cell_of(body)};
     struct json_token_member member;
 
     while (json_token_member(&scanner, &member)) {
-        if ((qres_cell_is(member.key, "\"ok\"") ||
-             qres_cell_is(member.key, "\"success\"")) &&
-            qres_cell_is(member.value.span, "false")) {
+        const struct qres_cell value = member.value.span;
+
+        for (size_t i = 0; i < sizeof refusals / sizeof *refusals; i++) {
+            if (qres_cell_is(member.key, refusals[i][0]) &&
+                qres_cell_is(value, refusals[i][1])) {
+                return true;
+            }
+        }
+        if (qres_cell_is(member.key, "\"errcode\"") && value.size != 0 &&
+            is_byte_in(value.text[0], "-123456789")) {
             return true;
         }
     }
