@@ -95,6 +95,16 @@ def a_reported_fault_never_becomes_usual(site):
             site.start(*site.words)
 
 
+def an_alert_that_is_still_open_hides_no_relapse(site):
+    """The hourly check keeps it open for twelve hours after each return."""
+    site.dilation = 1
+    site.open()
+    for _ in range(3):
+        assert list_kinds(site.feed(4, 14)) == ["incident"], site.hook.accepted
+        assert not site.feed(6) and len(site.active()) == 1, site.hook.accepted
+    assert "far above the usual range again" in site.hook.accepted[-1]["message"]
+
+
 def only_a_daily_level_is_accepted_by_an_acknowledgement(site):
     site.open("--watch-days", "0")
     for quiet_hours, counts in (70, [1, 1, 1, 1]), (22, [1] * 7 + [0, 0]):
@@ -402,6 +412,7 @@ CASES = [
     a_machine_that_stops_again_is_reported_again,
     an_incident_that_release_0_7_held_ends_once,
     a_reported_fault_never_becomes_usual,
+    an_alert_that_is_still_open_hides_no_relapse,
     only_a_daily_level_is_accepted_by_an_acknowledgement,
     routine_peaks_become_usual,
     nacelles_that_turn_through_north_are_no_fault,

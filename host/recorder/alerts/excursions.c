@@ -178,6 +178,14 @@ static bool is_much_worse(const struct excursion *excursion) {
            2 * reported + measure_width(excursion);
 }
 
+/* The hourly check can keep the incident active between two excursions. */
+static bool is_relapse(const struct excursion *excursion,
+                       const struct incident_reading *reading) {
+    return excursion->flags == EXCURSION_LASTING && excursion->back_s != 0 &&
+           reading->time_s - excursion->back_s > reading->hold_s &&
+           is_far_value(excursion, reading->value);
+}
+
 static void format_value(double value, char out[INCIDENT_VALUE_SIZE]) {
     /* Seven digits hide the rounding of a 32-bit float. */
     (void)snprintf(out, INCIDENT_VALUE_SIZE, "%.*g", fabs(value) < 1e6 ? 7 : 15,
@@ -191,7 +199,8 @@ static void note_reported(struct excursion *excursion) {
 }
 
 static void report_again(struct alert_store *store, const struct alert *found,
-                         struct excursion *excursion, const char *column) {
+                         struct excursion *excursion, const char *column,
+                         const char *remark) {
     struct alert alert = *found;
     char value[INCIDENT_VALUE_SIZE];
     char text[ALERT_TEXT_SIZE];
@@ -200,9 +209,7 @@ static void report_again(struct alert_store *store, const struct alert *found,
     (void)snprintf(text, sizeof text, "%s: %s is far %s the usual range%s",
                    column, value,
                    excursion->last > excursion->high ? "above" : "below",
-                   alert.incident.state == INCIDENT_REPORTED
-                       ? "; this is much worse than reported before"
-                       : "");
+                   alert.incident.state == INCIDENT_REPORTED ? remark : "");
     for (size_t i = 0; i < alert.incident.excursion_count; i++) {
         note_reported(&alert.incident.excursions[i]);
     }
@@ -232,6 +239,7 @@ void excursion_observe(struct alert_store *store, struct alert *alert,
     struct excursion *excursion = find_excursion(incident, column);
     unsigned flags;
     bool is_first;
+    bool has_relapsed;
 
     if (excursion == NULL || is_after_end(incident, excursion, reading)) {
         return;
@@ -243,6 +251,7 @@ void excursion_observe(struct alert_store *store, struct alert *alert,
     incident->is_observed = true;
     flags = excursion->flags;
     is_first = excursion->last_s == 0;
+    has_relapsed = is_relapse(excursion, reading);
     incident->is_unsaved |= follow_values(excursion, reading);
     /* A column that fails along with another one has the same cause. */
     if (excursion->far_s == 0 && reading->time_s <= incident->until_s &&
@@ -252,7 +261,10 @@ void excursion_observe(struct alert_store *store, struct alert *alert,
     follow_state(alert, excursion, reading);
     incident->is_unsaved |= flags != excursion->flags;
     if (is_much_worse(excursion)) {
-        report_again(store, alert, excursion, column);
+        report_again(store, alert, excursion, column,
+                     "; this is much worse than reported before");
+    } else if (has_relapsed) {
+        report_again(store, alert, excursion, column, " again");
     } else if (is_first || ((excursion->flags & ~flags) != 0 &&
                             (flags & EXCURSION_LASTING) == 0)) {
         incident->saved_s = 0; /* the next tick saves it */
