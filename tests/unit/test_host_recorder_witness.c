@@ -299,6 +299,39 @@ static void a_doubtful_stop_is_repeated_once(void **state) {
     end();
 }
 
+/* The learned days then hold almost no healthy hours of that machine. */
+static void a_long_repair_hides_no_later_stop(void **state) {
+    (void)state;
+    begin(&cases[0]);
+    for (int day = 0; day < 15; day++) {
+        assert_int_equal(run_until(fleet.hour + 24, 0), 1);
+    }
+    for (int i = 0; i < 6; i++) {
+        assert_int_equal(run_until(fleet.hour + 46, 1), 0);
+        assert_int_equal(run_until(fleet.hour + 2, 0), 1);
+    }
+    end();
+}
+
+/* Machine 0 has the best site, and is hardly ever becalmed. */
+static void a_machine_without_rests_is_checked_beside_others(void **state) {
+    static const struct fleet_case farm = {"", LOAD_SUN, 5, IS_NOISY, 0, 0, 0};
+
+    (void)state;
+    start(&farm);
+    for (; fleet.hour < FAULT_HOUR + 2; fleet.hour++) {
+        double wind = fleet.hour % 16 == 3 ? 0 : 0.3 + 2 * draw();
+
+        for (unsigned i = 0; i < farm.count; i++) {
+            double own = 1000 * wind + 120 * (i == 0);
+
+            put_reading(i, i == 0 && fleet.hour >= FAULT_HOUR ? 0 : own);
+        }
+    }
+    assert_int_equal(run_until(fleet.hour, 1), 1);
+    end();
+}
+
 /* Release 0.7 stored no shares above the prediction. */
 static void a_fault_of_an_earlier_release_continues(void **state) {
     char line[500];
@@ -446,6 +479,8 @@ int main(void) {
     ROWS_TEST(&rows, a_fault_is_stored_with_its_model);
     ROWS_TEST(&rows, the_worst_hour_is_quoted);
     ROWS_TABLE(&rows, a_doubtful_stop_is_repeated_once, rising_winds);
+    ROWS_TEST(&rows, a_long_repair_hides_no_later_stop);
+    ROWS_TEST(&rows, a_machine_without_rests_is_checked_beside_others);
     ROWS_TEST(&rows, a_fault_of_an_earlier_release_continues);
     ROWS_TEST(&rows, an_offset_lasts_until_its_repair);
     ROWS_TEST(&rows, a_drift_is_reported_at_the_limit);

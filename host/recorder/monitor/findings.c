@@ -169,8 +169,9 @@ static bool applies_to(const struct watch_event *event,
     if (event->kind == WATCH_STILL) {
         return true;
     }
-    /* The estimates take north for a jump, and a stop for an offset. */
-    if (memo->kind == WITNESS_ANGLE || memo->fault_s > event->from_s) {
+    /* The estimates take north for a jump, and a stop or a lull for an offset. */
+    if (memo->kind == WITNESS_ANGLE || memo->fault_s > event->from_s ||
+        (memo->kind == WITNESS_OUTPUT && memo->model.error > WITNESS_CLOSE)) {
         return false;
     }
     /* The use of power or light is a fault only beside very similar sensors. */

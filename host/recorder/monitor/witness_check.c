@@ -31,6 +31,8 @@
 #define ONSET_S  (3 * HOUR_SECONDS) /* a stop can start with a partial hour */
 #define RECENT_S (8 * HOUR_SECONDS) /* an older end is no news */
 
+#define SPOILING_S (2 * DAY_S) /* of a fault, for what is learned after it */
+
 #define LEVEL_CALM_HOURS 12
 #define MEMORY_DAYS      28 /* after which an offset is the new level */
 /* Times the normal departure: beside sensors of its quantity, and otherwise. */
@@ -224,6 +226,7 @@ static void seek_start(struct trial *trial, size_t hour) {
     trial->fault =
         (struct witness_fault){.series = members[trial->sensor].id,
                                .model = *model,
+                               .trusted_s = trial->fault.trusted_s,
                                .from_s = witness_time(table, trial->from[side]),
                                .is_counter = members[trial->sensor].is_counter};
     for (size_t i = 0; i < model->peer_count; i++) {
@@ -328,9 +331,23 @@ static void walk_hours(struct trial *trial, const struct witness_fault *known) {
     trial->fault = known != NULL ? *known : trial->fault;
 }
 
+/* After a long fault, the learned days cannot show that it is an output. */
+static void keep_model(const struct witness_group *group,
+                       struct witness_fault *known, struct witness_memo *memo) {
+    const int64_t end_s = known->end_s != 0 ? known->end_s : group->today_s;
+
+    if (!is_level(&known->model) && end_s - known->from_s >= SPOILING_S) {
+        known->trusted_s = end_s + (WITNESS_LEARN_DAYS + 1) * DAY_S;
+    }
+    if (group->today_s < known->trusted_s && memo->kind != WITNESS_OUTPUT) {
+        memo->model = recall_model(group, known);
+        memo->kind = WITNESS_OUTPUT;
+    }
+}
+
 static int judge_series(const struct witness_table *table, size_t sensor) {
     const struct witness_group *group = table->group;
-    const struct witness_fault *known =
+    struct witness_fault *known =
         witness_faults_find(group->faults, group->members[sensor].id);
     struct trial trial = {table, sensor, group->members[sensor].memo,
                           .fault.end_s = 1};
@@ -338,6 +355,9 @@ static int judge_series(const struct witness_table *table, size_t sensor) {
     bool needs_history;
     bool is_new;
 
+    if (known != NULL) {
+        keep_model(group, known, trial.memo);
+    }
     memcpy(trial.sums, trial.memo->morning_sums, sizeof trial.sums);
     walk_hours(&trial, known);
     needs_history =

@@ -66,8 +66,9 @@ struct witness_fault {
     uint64_t peers[WITNESS_PEER_MAX];
     struct witness_model model; /* from before the fault, without indices */
     int64_t from_s;
-    int64_t end_s;  /* 0: it lasts */
-    int64_t last_s; /* the last hour in which the peers contradicted it */
+    int64_t end_s;     /* 0: it lasts */
+    int64_t last_s;    /* the last hour in which the peers contradicted it */
+    int64_t trusted_s; /* until then, its model stands in for a learned one */
     /* Its worst hour. For a level, `expected` is the usual one. */
     float value;
     float peer_value;

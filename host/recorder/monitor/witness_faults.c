@@ -119,6 +119,7 @@ bool witness_fault_parse(const char *line, struct witness_fault *fault) {
     fault->from_s = read_time(line, "from", &is_valid);
     fault->end_s = read_time(line, "end", &is_valid);
     fault->last_s = read_time(line, "last", &is_valid);
+    fault->trusted_s = read_time(line, "trusted", &(bool){true}); /* or 0 */
     fault->value = read_value(line, "value", &is_valid);
     fault->peer_value = read_value(line, "peer_value", &is_valid);
     fault->expected = read_value(line, "expected", &is_valid);
@@ -178,10 +179,11 @@ static int format_fault(const struct witness_fault *fault,
     RETURN_IF_ERROR(state_file_print(
         line,
         "%016" PRIx64 " from=%" PRId64 " end=%" PRId64 " last=%" PRId64
+        " trusted=%" PRId64
         " value=%.9g peer_value=%.9g expected=%.9g working=%u counter=%d"
         " stopped=%d peak=%.9g error=%.9g headroom=%.9g",
         fault->series, fault->from_s, fault->end_s, fault->last_s,
-        (double)fault->value, (double)fault->peer_value,
+        fault->trusted_s, (double)fault->value, (double)fault->peer_value,
         (double)fault->expected, fault->working_count, fault->is_counter,
         fault->has_stopped, (double)model->peak, (double)model->error,
         (double)model->headroom));

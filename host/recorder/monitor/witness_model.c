@@ -413,16 +413,28 @@ static void compare_output(const struct lesson *lesson,
     }
 }
 
+/* In two windy weeks, one turbine can have too few calm hours of its own. */
+static bool have_most_peers_rested(const struct lesson *lesson,
+                                   const struct witness_model *model) {
+    size_t count = 0;
+
+    for (size_t i = 0; i < model->peer_count; i++) {
+        count += has_rests(lesson, model->peers[i], RESTING_MIN);
+    }
+    return count >= 2 && 2 * count > model->peer_count;
+}
+
 /* Completes the model, and returns whether the peers confirm an output. */
 static bool fit_output(const struct lesson *lesson, size_t sensor,
                        struct witness_model *model, bool may_be_angle) {
-    const bool rests = lesson->table->group->members[sensor].memo->rests;
+    bool rests = lesson->table->group->members[sensor].memo->rests;
     struct comparison past = {lesson->outputs + sensor * LEARN_HOURS,
                               .count = lesson->count};
     float distance;
     float failures;
 
     choose_peers(lesson, sensor, model);
+    rests = rests || (!may_be_angle && have_most_peers_rested(lesson, model));
     compare_output(lesson, model, &past);
     /* Without rests, zero may be arbitrary, and ratios near it mean nothing. */
     model->headroom = fabsf(model->peak) * (rests ? WITNESS_TELLING : 1);
