@@ -36,7 +36,7 @@ from run_incidents import Lines, format_lines
 import numpy as np
 
 BLIND_ROWS = 150
-BATCH = 5  # trials per recorder, which reports 60 alerts a minute
+BATCH = 3  # trials per recorder, which reports 60 alerts a minute
 ALERT = re.compile(r": (\w+): incident on device \{id=new\} since (\S+)Z")
 FINDING = re.compile(r": (\w+): series \w+\{id=new\} at (\S+)Z")
 MODES = ("without", "with", "established")

@@ -81,8 +81,12 @@ void csv_output_replace_breaks(struct qres_buffer *text, size_t from) {
 }
 
 void csv_output_replace_nul(struct qres_buffer *text, size_t from) {
-    for (size_t i = from; i < text->size; i++) {
-        text->data[i] = text->data[i] == '\0' ? '?' : text->data[i];
+    uint8_t *nul;
+
+    while (from < text->size &&
+           (nul = memchr(text->data + from, 0, text->size - from)) != NULL) {
+        *nul = '?';
+        from = (size_t)(nul - text->data);
     }
 }
 

@@ -782,7 +782,9 @@ static void check_value(const struct row_check *check, uint32_t number,
     if (gauge == NULL || !(is_exact || gauge->has_learner)) {
         return;
     }
-    gauge->is_boolean |= field == &state;
+    if (field == &state) {
+        gauge->is_boolean = true;
+    }
     if (next != NULL) {
         PREFETCH(next)
     }
