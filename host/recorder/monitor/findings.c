@@ -169,7 +169,7 @@ static bool applies_to(const struct watch_event *event,
     if (event->kind == WATCH_STILL) {
         return true;
     }
-    /* The estimates take north for a jump, and a stop or a lull for an offset. */
+    /* The estimates take north for a jump, and a stop or lull for an offset. */
     if (memo->kind == WITNESS_ANGLE || memo->fault_s > event->from_s ||
         (memo->kind == WITNESS_OUTPUT && memo->model.error > WITNESS_CLOSE)) {
         return false;
