@@ -306,8 +306,8 @@ def sender_is_restarted_and_reloaded(node):
     north.process.send_signal(signal.SIGHUP)
     north.hear("recording to")
     north.put(lines(20, 30))
-    north.wait(sent=30, backlog=0)
     central.expect(range(30))
+    north.wait(sent=40, backlog=0)  # the killed sender had not saved its cursor
 
 
 def expired_pair(node):
