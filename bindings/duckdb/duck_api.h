@@ -31,6 +31,8 @@ typedef struct duck_error *duck_error;
 typedef struct duck_expression *duck_expression;
 typedef struct duck_extension *duck_extension;
 typedef struct duck_factory *duck_factory;
+typedef struct duck_file *duck_file;
+typedef struct duck_file_open_options *duck_file_open_options;
 typedef struct duck_file_system *duck_file_system;
 typedef struct duck_function_signature *duck_function_signature;
 typedef struct duck_logical_type *duck_logical_type;
@@ -106,6 +108,8 @@ enum {
 enum { DUCK_PARAMETER_STANDARD = 1, DUCK_PARAMETER_NAMED_ONLY = 3 };
 
 enum { DUCK_LOG_LEVEL_WARNING = 40 };
+
+enum { DUCK_FLAG_READ = 1 };
 
 struct duck_str {
     const char *text;
@@ -257,6 +261,16 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
       duck_error *)                                                            \
     X(314, extension_register_replacement_scan, duck_extension,                \
       duck_replacement_scan, duck_error *)                                     \
+    X(316, file_destroy, duck_file *)                                          \
+    X(317, file_open_options_create, duck_file_system,                         \
+      duck_file_open_options *, duck_error *)                                  \
+    X(318, file_open_options_destroy, duck_file_open_options *)                \
+    X(319, file_open_options_set_flag, duck_file_open_options, uint32_t,       \
+      duck_error *)                                                            \
+    X(322, file_read_at, duck_file, void *, uint64_t, uint64_t, duck_error *)  \
+    X(324, file_size, duck_file, uint64_t *, duck_error *)                     \
+    X(326, file_system_open, duck_file_system, const struct duck_str *,        \
+      duck_file_open_options, duck_file *, duck_error *)                       \
     X(331, qname_create, const struct duck_str *, uint64_t, duck_qname *,      \
       duck_error *)                                                            \
     X(332, qname_destroy, duck_qname *)                                        \
@@ -384,7 +398,9 @@ typedef void (*duck_sink)(const struct duck_str *, void *, duck_error *);
     X(604, file_system_path_expand, duck_file_system, const struct duck_str *, \
       duck_sink, void *, duck_error *)                                         \
     X(626, copy_function_set_file_extension, duck_copy_function,               \
-      const struct duck_str *, duck_error *)
+      const struct duck_str *, duck_error *)                                   \
+    X(628, file_system_path_glob, duck_file_system, const struct duck_str *,   \
+      duck_sink, void *, duck_error *)
 
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): `name` is a declarator */
 #define DUCK_MEMBER(position, name, ...) uint32_t (*name)(__VA_ARGS__);

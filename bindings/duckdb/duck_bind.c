@@ -29,7 +29,7 @@ const struct duck_declaration duck_parameters[PARAMETER_COUNT] = {
 void duck_table_free(void *state) {
     struct duck_table *table = state;
 
-    qres_dataset_close(table->dataset);
+    duck_source_close(table->source);
     for (size_t i = 0; table->paths != NULL && table->paths[i] != NULL; i++) {
         free(table->paths[i]);
     }
@@ -60,13 +60,16 @@ static bool read_text(struct duck_call call, duck_value value, char **text) {
                                         "read_qres: an argument is empty"));
 }
 
-static bool read_path(struct duck_call call, duck_value value, char **path) {
+static bool read_path(struct duck_call call, duck_value value, bool allows_url,
+                      char **path) {
     if (call.api->value_type(value) != DUCK_TYPE_VARCHAR) {
         return duck_fail(call, DUCK_ERROR_INPUT_INVALID,
                          "read_qres: expected a path or a list of paths, such "
                          "as 'logs/*.qres'");
     }
-    return read_text(call, value, path) && duck_path_expand(call, path);
+    return read_text(call, value, path) &&
+           ((allows_url && duck_path_is_url(*path)) ||
+            duck_path_expand(call, path));
 }
 
 static void read_paths(struct duck_table *table, struct duck_call call,
@@ -81,12 +84,12 @@ static void read_paths(struct duck_table *table, struct duck_call call,
         return;
     }
     if (count == 0) {
-        read_path(call, value, table->paths);
+        read_path(call, value, call.api->reads_urls, table->paths);
     }
     for (uint64_t i = 0; i < count && !duck_has_failed(call); i++) {
         duck_value item = call.api->list_item(value, i);
 
-        read_path(call, item, &table->paths[i]);
+        read_path(call, item, call.api->reads_urls, &table->paths[i]);
         call.api->free_value(item);
     }
 }
@@ -123,7 +126,7 @@ static bool read_arguments(struct duck_table *table, struct duck_call call,
         if (i == PARAMETER_PATH) {
             read_paths(table, call, value);
         } else if (is_given && i == PARAMETER_PRIOR) {
-            read_path(call, value, &table->texts[i]);
+            read_path(call, value, false, &table->texts[i]);
         } else if (is_given) {
             read_text(call, value, &table->texts[i]);
         }
@@ -193,8 +196,8 @@ static char *make_label(const struct duck_table *table, struct duck_call call,
 
 static void declare_columns(struct duck_table *table, struct duck_call call,
                             duck_info result) {
-    const struct qres_dataset_info *info =
-        qres_dataset_describe(table->dataset);
+    const struct qres_dataset *dataset = table->source->dataset;
+    const struct qres_dataset_info *info = qres_dataset_describe(dataset);
 
     if (info->field_count == 0) {
         duck_fail(call, DUCK_ERROR_INPUT_INVALID,
@@ -211,7 +214,7 @@ static void declare_columns(struct duck_table *table, struct duck_call call,
         bool keeps_ns = field->kind == QRES_TIME &&
                         info->types[i].time_unit == QRES_TIME_UNIT_NONE &&
                         (duck_table_has_flag(table, PARAMETER_NANOSECONDS) ||
-                         starts_with_nanoseconds(table->dataset, (uint32_t)i));
+                         starts_with_nanoseconds(dataset, (uint32_t)i));
 
         *column = duck_column_of(table, field, &info->types[i], keeps_ns);
         column->name = duck_strdup(call, duck_str_of(field->name));
@@ -225,9 +228,9 @@ static void declare_columns(struct duck_table *table, struct duck_call call,
 bool duck_table_bind(struct duck_table *table, struct duck_call call,
                      duck_info arguments, duck_info result) {
     if (read_arguments(table, call, arguments)) {
-        table->dataset = duck_table_open(table, call);
+        table->source = duck_source_open(table, call);
     }
-    if (table->dataset != NULL) {
+    if (table->source != NULL) {
         declare_columns(table, call, result);
     }
     table->is_bound = true;

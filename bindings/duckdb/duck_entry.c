@@ -228,6 +228,7 @@ struct duck_call duck_call_of(duck_context context, duck_error *error) {
         .vector_validity = vector_validity,
         .store_string = store_string,
         .has_dictionaries = true,
+        .reads_urls = true,
     };
 
     return (struct duck_call){&api, context, error};
@@ -247,8 +248,8 @@ static void on_bind(duck_info arguments, duck_info result, duck_context context,
     } else if (duck_table_bind(table, call, arguments, result)) {
         /* Not exact: a prepared statement may find more rows later. */
         duck.bind_set_cardinality(
-            result, qres_dataset_describe(table->dataset)->row_count, false,
-            error);
+            result, qres_dataset_describe(table->source->dataset)->row_count,
+            false, error);
     }
 }
 

@@ -79,6 +79,21 @@ struct duck_filters {
     size_t text_size;
 };
 
+/* Reads URLs for one thread, which keeps only its latest file open. */
+struct duck_reader {
+    struct duck_call call;
+    const struct duck_remote *file;
+    duck_file open;
+};
+
+/* An open dataset, and what it reads from. */
+struct duck_source {
+    struct qres_dataset *dataset;
+    ARRAY(struct qres_input) inputs;
+    struct duck_remote *remotes; /* a list of the inputs that are URLs */
+    struct duck_reader reader;   /* while it is opened and bound */
+};
+
 /* A bound call of read_qres. */
 struct duck_table {
     char **paths;                 /* NULL-terminated */
@@ -89,7 +104,7 @@ struct duck_table {
     struct duck_column *columns;
     size_t column_count;
     struct duck_filters filters;
-    struct qres_dataset *_Atomic dataset; /* until the first execution */
+    struct duck_source *_Atomic source; /* until the first execution */
     _Atomic uint64_t warning_count;
     bool is_bound; /* later warnings may come from any thread */
 };
@@ -131,6 +146,7 @@ struct duck_interface {
                          struct duck_bytes *data, size_t row,
                          struct duck_str text);
     bool has_dictionaries; /* duck_words_pass is available */
+    bool reads_urls;       /* duck_remote_add is available */
 };
 
 /* ---- duck_messages.c ----------------------------------------------------- */
@@ -144,6 +160,8 @@ bool duck_has_failed(struct duck_call call);
 bool duck_fail(struct duck_call call, uint32_t code, const char *format, ...)
     PRINTF_LIKE(3, 4);
 bool duck_fail_library(struct duck_call call, const struct qres_error *error);
+/* Reports a lack of memory unless `result` is QRES_OK. */
+bool duck_check_memory(struct duck_call call, int result);
 /* These three report a lack of memory and return NULL. */
 void *duck_calloc(struct duck_call call, uint64_t count, size_t size);
 char *duck_strdup(struct duck_call call, struct duck_str text);
@@ -168,11 +186,25 @@ DUCK_EXPORT void qres_duckdb_set_warning_handler(duck_warning_handler *handler);
 /* ---- duck_files.c -------------------------------------------------------- */
 
 bool duck_path_ends_with(struct duck_str path, const char *extension);
+bool duck_path_is_url(const char *path);
 /* Replaces `*path` with its expansion, such as that of "~"; rejects URLs. */
 bool duck_path_expand(struct duck_call call, char **path);
 /* Opens the files if DuckDB's settings allow it; otherwise returns NULL. */
-struct qres_dataset *duck_table_open(struct duck_table *table,
+struct duck_source *duck_source_open(struct duck_table *table,
                                      struct duck_call call);
+void duck_source_add(struct duck_source *source, struct duck_call call,
+                     struct qres_input input);
+void duck_source_close(struct duck_source *source);
+
+/* ---- duck_remote.c ------------------------------------------------------- */
+
+/* Adds the file at a URL, or the files of a directory or a pattern. */
+void duck_remote_add(struct duck_source *source, struct duck_call call,
+                     const char *url);
+void duck_remote_free(struct duck_remote *file);
+/* Each callback that may read a dataset must first call this. */
+void duck_reader_enter(struct duck_reader *reader, struct duck_call call);
+void duck_reader_close(struct duck_reader *reader);
 
 /* ---- duck_columns.c ------------------------------------------------------ */
 

@@ -1,8 +1,8 @@
 /*
  * duck_files.c: opens the files of a query within DuckDB's access settings.
  *
- * Module: duckdb. The library reads files itself, so each path is first shown
- * to DuckDB's file system, which fails for a path that is not allowed.
+ * Module: duckdb. The library reads local files itself, so each path is first
+ * shown to DuckDB's file system, which fails for a path that is not allowed.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -17,15 +17,19 @@ bool duck_path_ends_with(struct duck_str path, const char *extension) {
            strncasecmp(path.text + path.size - size, extension, size) == 0;
 }
 
+bool duck_path_is_url(const char *path) {
+    return platform_root_size(path) <= 1 && strstr(path, "://") != NULL &&
+           strncmp(path, "file:///", 8) != 0;
+}
+
 bool duck_path_expand(struct duck_call call, char **path) {
     char *expanded;
 
-    if (platform_root_size(*path) <= 1 && strstr(*path, "://") != NULL &&
-        strncmp(*path, "file:///", 8) != 0) {
+    if (duck_path_is_url(*path)) {
         return duck_fail(
             call, DUCK_ERROR_IO_GENERAL,
-            "%s: the extension cannot read URLs or write to them; use a local "
-            "file, or qres.open() and qres.write() in Python",
+            "%s: URLs work only as tables to read, in DuckDB " DUCK_VERSION
+            "; use a local file, or qres.open() and qres.write() in Python",
             *path);
     }
     expanded = call.api->expand_path(call, *path);
@@ -85,22 +89,32 @@ static bool may_match_parent(const char *pattern) {
                                         : strchr(pattern, '\\')) != NULL;
 }
 
-static bool check_patterns(const struct duck_table *table,
-                           struct duck_call call, bool is_confined) {
+void duck_source_add(struct duck_source *source, struct duck_call call,
+                     struct qres_input input) {
+    duck_check_memory(call, ARRAY_PUSH(&source->inputs, input));
+}
+
+static bool add_inputs(struct duck_source *source,
+                       const struct duck_table *table, struct duck_call call,
+                       bool is_confined) {
     const char *prior = table->texts[PARAMETER_PRIOR];
 
-    for (char **path = table->paths; *path != NULL; path++) {
-        if (!check_input(call, *path)) {
-            return false;
-        }
-        if (is_confined && may_match_parent(*path)) {
-            return duck_fail(call, DUCK_ERROR_CONFIGURATION_PERMISSION,
-                             "%s: the pattern may leave the allowed "
-                             "directories; remove leading dots and backslashes",
-                             *path);
+    for (char **path = table->paths; *path != NULL && !duck_has_failed(call);
+         path++) {
+        if (call.api->reads_urls && duck_path_is_url(*path)) {
+            duck_remote_add(source, call, *path);
+        } else if (check_input(call, *path) && is_confined &&
+                   may_match_parent(*path)) {
+            duck_fail(call, DUCK_ERROR_CONFIGURATION_PERMISSION,
+                      "%s: the pattern may leave the allowed "
+                      "directories; remove leading dots and backslashes",
+                      *path);
+        } else {
+            duck_source_add(source, call, (struct qres_input){.path = *path});
         }
     }
-    return prior == NULL || check_access(call, prior, "", false);
+    return !duck_has_failed(call) &&
+           (prior == NULL || check_access(call, prior, "", false));
 }
 
 /* The argument is a Boolean in any of DuckDB's formats, or a column name. */
@@ -119,9 +133,11 @@ static const char *name_filename_column(const char *argument) {
     return argument;
 }
 
-/* The plan has the number of its inputs, but not the inputs. */
-static struct qres_dataset_plan plan_dataset(const struct duck_table *table) {
+static struct qres_dataset_plan plan_dataset(const struct duck_table *table,
+                                             const struct duck_source *source) {
     struct qres_dataset_plan plan = {
+        .inputs = source->inputs.items,
+        .input_count = source->inputs.count,
         .filename = name_filename_column(table->texts[PARAMETER_FILENAME])};
 
     if (table->texts[PARAMETER_HIVE_PARTITIONING] != NULL) {
@@ -130,13 +146,20 @@ static struct qres_dataset_plan plan_dataset(const struct duck_table *table) {
                 ? QRES_PARTITIONS_ALL
                 : QRES_PARTITIONS_NONE;
     }
-    while (table->paths[plan.input_count] != NULL) {
-        plan.input_count++;
-    }
     return plan;
 }
 
-struct qres_dataset *duck_table_open(struct duck_table *table,
+void duck_source_close(struct duck_source *source) {
+    if (source != NULL) {
+        qres_dataset_close(source->dataset);
+        duck_reader_close(&source->reader);
+        duck_remote_free(source->remotes);
+        ARRAY_FREE(&source->inputs);
+        free(source);
+    }
+}
+
+struct duck_source *duck_source_open(struct duck_table *table,
                                      struct duck_call call) {
     const struct qres_text_hints hints = {
         .column_types = table->texts[PARAMETER_COLUMN_TYPES]};
@@ -149,31 +172,29 @@ struct qres_dataset *duck_table_open(struct duck_table *table,
         .prior = table->texts[PARAMETER_PRIOR],
         .partial = duck_table_has_flag(table, PARAMETER_PARTIAL)};
     bool is_confined = duck_setting_is(call, "enable_external_access", "false");
-    struct qres_dataset_plan plan = plan_dataset(table);
-    struct qres_input *inputs =
-        duck_calloc(call, plan.input_count, sizeof *inputs);
-    struct qres_dataset *dataset = NULL;
+    struct duck_source *source = duck_calloc(call, 1, sizeof *source);
     struct qres_error error;
 
-    if (inputs == NULL || !check_patterns(table, call, is_confined)) {
-        free(inputs);
+    if (source == NULL) {
         return NULL;
     }
-    for (uint64_t i = 0; i < plan.input_count; i++) {
-        inputs[i].path = table->paths[i];
+    source->reader.call = call;
+    if (add_inputs(source, table, call, is_confined)) {
+        struct qres_dataset_plan plan = plan_dataset(table, source);
+
+        plan.authorize = is_confined ? on_input : NULL;
+        table->warning_count = 0;
+        duck_reader_enter(&source->reader, call);
+        duck_notices_route(&call);
+        if (qres_dataset_open_plan(&source->dataset, &plan, &options, &error) !=
+            QRES_OK) {
+            duck_fail_library(call, &error);
+        }
+        duck_notices_route(NULL);
     }
-    plan.inputs = inputs;
-    plan.authorize = is_confined ? on_input : NULL;
-    table->warning_count = 0;
-    duck_notices_route(&call);
-    if (qres_dataset_open_plan(&dataset, &plan, &options, &error) != QRES_OK) {
-        duck_fail_library(call, &error);
-    }
-    duck_notices_route(NULL);
-    free(inputs);
     if (duck_has_failed(call)) {
-        qres_dataset_close(dataset);
+        duck_source_close(source);
         return NULL;
     }
-    return dataset;
+    return source;
 }

@@ -93,13 +93,16 @@ bool duck_fail_library(struct duck_call call, const struct qres_error *error) {
     return duck_fail(call, code, "%s", own.text);
 }
 
+bool duck_check_memory(struct duck_call call, int result) {
+    return result == QRES_OK ||
+           duck_fail(call, DUCK_ERROR_RESOURCE_OUT_OF_MEMORY,
+                     "qres: out of memory");
+}
+
 void *duck_calloc(struct duck_call call, uint64_t count, size_t size) {
     void *memory = calloc(count != 0 ? (size_t)count : 1, size);
 
-    if (memory == NULL) {
-        duck_fail(call, DUCK_ERROR_RESOURCE_OUT_OF_MEMORY,
-                  "qres: out of memory");
-    }
+    duck_check_memory(call, memory != NULL ? QRES_OK : QRES_E_MEMORY);
     return memory;
 }
 

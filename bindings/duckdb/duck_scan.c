@@ -21,7 +21,7 @@ struct scan_output {
 /* One execution of a bound call, shared by its threads. */
 struct duck_execution {
     const struct duck_table *table;
-    struct qres_dataset *dataset;
+    struct duck_source *source;
     const struct qres_dataset_info *info;
     struct scan_output *outputs;
     uint64_t output_count;
@@ -38,6 +38,7 @@ struct duck_worker {
     struct qres_batch batch;
     uint64_t row;                 /* the next one to emit */
     duck_arrow_importer importer; /* or NULL */
+    struct duck_reader reader;
 };
 
 /* ---- executions ---------------------------------------------------------- */
@@ -45,7 +46,7 @@ struct duck_worker {
 void duck_execution_free(void *state) {
     struct duck_execution *execution = state;
 
-    qres_dataset_close(execution->dataset);
+    duck_source_close(execution->source);
     free(execution->outputs);
     free(execution->names);
     free(execution);
@@ -113,12 +114,12 @@ struct duck_execution *duck_execution_open(struct duck_table *table,
     }
     execution->table = table;
     /* DuckDB reuses the plan of a prepared statement, but files change. */
-    execution->dataset = atomic_exchange(&table->dataset, NULL);
-    if (execution->dataset == NULL) {
-        execution->dataset = duck_table_open(table, call);
+    execution->source = atomic_exchange(&table->source, NULL);
+    if (execution->source == NULL) {
+        execution->source = duck_source_open(table, call);
     }
-    if (execution->dataset != NULL) {
-        execution->info = qres_dataset_describe(execution->dataset);
+    if (execution->source != NULL) {
+        execution->info = qres_dataset_describe(execution->source->dataset);
         plan_outputs(execution, call, info, output_count);
     }
     if (duck_has_failed(call)) {
@@ -147,6 +148,7 @@ void duck_worker_free(void *state) {
 
     qres_scan_close(worker->scans[0]);
     qres_scan_close(worker->scans[1]);
+    duck_reader_close(&worker->reader);
     if (worker->importer != NULL) {
         duck.arrow_importer_destroy(&worker->importer);
     }
@@ -175,8 +177,8 @@ static bool claim_group(struct duck_worker *worker, struct duck_call call,
     if (group >= execution->info->group_count) {
         return false;
     }
-    if (*scan == NULL &&
-        qres_scan_open(execution->dataset, &query, scan, &error) != QRES_OK) {
+    if (*scan == NULL && qres_scan_open(execution->source->dataset, &query,
+                                        scan, &error) != QRES_OK) {
         return duck_fail_library(call, &error);
     }
     dataset_scan_allow_words(*scan);
@@ -250,13 +252,11 @@ static size_t fill_aggregates(struct duck_execution *execution,
         if (column == NULL) {
             continue;
         }
-        if (dataset_aggregate(execution->dataset, column->name, &range,
+        if (dataset_aggregate(execution->source->dataset, column->name, &range,
                               table->aggregate, &values, &error) != QRES_OK) {
             duck_fail_library(call, &error);
-        } else if (batch_column_lend(&values, slice.count, &cells) != QRES_OK) {
-            duck_fail(call, DUCK_ERROR_RESOURCE_OUT_OF_MEMORY,
-                      "qres: out of memory");
-        } else {
+        } else if (duck_check_memory(
+                       call, batch_column_lend(&values, slice.count, &cells))) {
             duck_column_fill(column, call, &slice,
                              call.api->get_vector(chunk, i));
         }
@@ -286,6 +286,7 @@ size_t duck_worker_fill(struct duck_worker *worker,
     struct duck_slice slice;
     uint64_t left;
 
+    duck_reader_enter(&worker->reader, call);
     if (execution->table->aggregate != DATASET_NO_AGGREGATE) {
         return fill_aggregates(execution, call, chunk);
     }

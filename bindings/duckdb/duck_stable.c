@@ -301,7 +301,8 @@ static void on_stable_bind(duck_info info) {
     bound->table->lacks_clock_ns = lacks_type(DUCK_V1_TYPE_TIME_NS);
     if (duck_table_bind(bound->table, call, info, info)) {
         v1.bind_set_cardinality(
-            info, qres_dataset_describe(bound->table->dataset)->row_count,
+            info,
+            qres_dataset_describe(bound->table->source->dataset)->row_count,
             false);
     }
 }

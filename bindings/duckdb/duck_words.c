@@ -87,16 +87,12 @@ bool duck_words_pass(struct duck_call call, const struct duck_slice *slice,
     if (*importer == NULL) {
         create_importer(call, importer);
     }
-    if (make_coded_array(slice, &array) != QRES_OK) {
-        duck_fail(call, DUCK_ERROR_RESOURCE_OUT_OF_MEMORY,
-                  "qres: out of memory");
-    } else if (!duck_has_failed(call) &&
-               duck.arrow_importer_append(*importer, &array, true, true,
-                                          call.error) == 0 &&
-               duck.arrow_importer_next_chunk(*importer, &chunk, call.error) ==
-                   0 &&
-               duck.data_chunk_get_vector(chunk, 0, &imported, call.error) ==
-                   0) {
+    if (duck_check_memory(call, make_coded_array(slice, &array)) &&
+        !duck_has_failed(call) &&
+        duck.arrow_importer_append(*importer, &array, true, true, call.error) ==
+            0 &&
+        duck.arrow_importer_next_chunk(*importer, &chunk, call.error) == 0 &&
+        duck.data_chunk_get_vector(chunk, 0, &imported, call.error) == 0) {
         duck.vector_reference(vector, imported, call.error);
     }
     duck.data_chunk_destroy(&chunk);

@@ -19,7 +19,7 @@ STABLE = OURS.with_name("duck_stable_api.h")
 STABLE_HEADERS = ("duckdb.h", "duckdb_extension.h")
 HEADERS = ("duckdb_v2.h", "duckdb_extension_v2.h")
 ENUMS = {"TYPE": "LOGICAL_TYPE_ID", "NODE": "EXPRESSION_TYPE", "ERROR": "ERROR",
-         "PARAMETER": "FUNCTION_PARAMETER_KIND", "LOG": "LOG"}
+         "PARAMETER": "FUNCTION_PARAMETER_KIND", "LOG": "LOG", "FLAG": "FILE_FLAG"}
 TYPES = [(r"duckdb_v2_error_info_handle", "duck_error"),
          (r"duckdb_v2_\w+_info_handle", "duck_info"),
          (r"duckdb_v2_(?:column_data_)?(\w+)_handle", r"duck_\1"),

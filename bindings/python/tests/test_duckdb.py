@@ -23,6 +23,7 @@ import qres
 from arrow_samples import pick
 from duckdb_samples import GROUP_ROWS, Conditions, text_table, typed_table
 from frame_checks import noticed, parquet_files, posix_only, run_module
+from fsspec.implementations.memory import MemoryFileSystem
 
 SEEDS = range(int(os.environ.get("QRES_SEEDS", "1")))
 OFFLINE = {"autoinstall_known_extensions": False}
@@ -303,7 +304,7 @@ def test_arguments(directory):
             assert rows(connection, f"SELECT sum(v) FROM '{path}'") == [(15,)]
     for arguments, message in [
             ("'no.qres'", "no.qres: .*No such file"), ("'no*.qres'", "no matching"),
-            ("'memory://a.qres'", "cannot read URLs"), ("''", "empty"),
+            ("'memory://a.qres'", "no matching|URLs work only"), ("''", "empty"),
             ("'a.qres', start='soon'", "soon"), ("'a.qres', time='when'", "when"),
             ("'a.qres', prior='no.qprior'", "No such file"),
             ("'a.qres', aggregate='avg'", "expected 'min'"),
@@ -447,6 +448,23 @@ def test_access_settings(directory, refusal=duckdb.PermissionException):
                       "'open/.*/no.qres'", "'open/a.qres', prior='b.qres'"]:
         with raises(refusal, "disabled by configuration|allowed directories"):
             rows(connection, f"FROM read_qres({arguments})")
+
+
+def test_urls(directory):
+    system = MemoryFileSystem()
+    for site, value in ("a", 1), ("b", 2):
+        qres.write(f"memory://logs/site={site}/day.qres", {"v": np.array([value])})
+    system.pipe({"/logs/_SUCCESS": b"", "/logs/.tmp/a.qres": b"?", "/logs2/a.qres": b""})
+    connection = connect(directory)
+    connection.register_filesystem(system)
+    for url in "memory://logs", "memory://logs/", "memory://logs/*/*.qres":
+        assert rows(connection, "FROM read_qres(?)", url) == [(1, "a"), (2, "b")]
+    connection.execute("SET allowed_directories = ['memory://logs/site=b']; "
+                       "SET enable_external_access = false")
+    assert rows(connection, "FROM 'memory://logs/site=b/day.qres'") == [(2,)]
+    for url in "", "/*/*.qres", "/site=a/day.qres", "/site=b/../site=a/day.qres":
+        with raises(duckdb.PermissionException, "disabled by configuration"):
+            rows(connection, "FROM read_qres(?)", f"memory://logs{url}")
 
 
 def test_database_file(directory):

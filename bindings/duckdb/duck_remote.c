@@ -1,0 +1,223 @@
+/*
+ * duck_remote.c: lists and reads URLs through DuckDB's file system.
+ *
+ * Module: duckdb. DuckDB applies its access settings to each of these calls.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "duck_extension.h"
+
+/* The context of a qres_input. */
+struct duck_remote {
+    char *url;
+    char *listed_in; /* or NULL */
+    uint64_t size;
+    struct duck_remote *next;
+};
+
+/* DuckDB's context and error slot are valid only during one callback. */
+static _Thread_local struct duck_reader *thread_reader;
+
+void duck_reader_enter(struct duck_reader *reader, struct duck_call call) {
+    reader->call = call;
+    thread_reader = reader;
+}
+
+void duck_reader_close(struct duck_reader *reader) {
+    if (reader->open != NULL) {
+        duck.file_destroy(&reader->open);
+    }
+    reader->file = NULL;
+}
+
+static duck_file_system file_system_of(struct duck_call call) {
+    duck_file_system system = NULL;
+
+    duck.context_get_file_system(call.context, &system, call.error);
+    return system;
+}
+
+/* ---- reading ------------------------------------------------------------- */
+
+/* Returns the size; 0 on failure, which is reported unless `error` is NULL. */
+static uint64_t open_url(struct duck_reader *reader, const char *url,
+                         duck_error *error) {
+    duck_file_system system = file_system_of(reader->call);
+    struct duck_str name = duck_str_of(url);
+    duck_file_open_options options = NULL;
+    uint64_t size = 0;
+
+    duck_reader_close(reader);
+    duck.file_open_options_create(system, &options, error);
+    duck.file_open_options_set_flag(options, DUCK_FLAG_READ, error);
+    if (duck.file_system_open(system, &name, options, &reader->open, error) ==
+        0) {
+        duck.file_size(reader->open, &size, error);
+    }
+    duck.file_open_options_destroy(&options);
+    return size;
+}
+
+/* A failure also fails the query, so `partial` never mistakes it for damage. */
+static int64_t on_remote_read(void *context, uint64_t offset, void *out,
+                              size_t size) {
+    const struct duck_remote *file = context;
+    struct duck_reader *reader = thread_reader;
+    const struct duck_call call = reader->call;
+    uint64_t left = offset < file->size ? file->size - offset : 0;
+    uint64_t count = size < left ? size : left;
+
+    if (reader->file != file &&
+        open_url(reader, file->url, call.error) != file->size) {
+        duck_fail(call, DUCK_ERROR_IO_GENERAL,
+                  "%s: the file has changed during the query; run it again",
+                  file->url);
+    }
+    reader->file = file;
+    if (count != 0 && !duck_has_failed(call)) {
+        duck.file_read_at(reader->open, out, count, offset, call.error);
+    }
+    thread_reader = reader; /* the file system may have run another query */
+    return duck_has_failed(call) ? -1 : (int64_t)count;
+}
+
+/* ---- listing ------------------------------------------------------------- */
+
+static void on_match(const struct duck_str *url, void *matches,
+                     duck_error *error) {
+    const struct duck_call call = duck_call_of(NULL, error);
+    char *copy = duck_strdup(call, *url);
+
+    if (copy != NULL) {
+        duck_check_memory(call, string_array_add(matches, copy));
+    }
+    free(copy);
+}
+
+/* The caller frees the result, also after an error. */
+static struct string_array match_urls(struct duck_call call, const char *head,
+                                      const char *tail) {
+    struct string_array matches = {0};
+    char *joined = duck_concat(call, head, tail);
+
+    if (joined != NULL) {
+        struct duck_str pattern = duck_str_of(joined);
+
+        duck.file_system_path_glob(file_system_of(call), &pattern, on_match,
+                                   &matches, call.error);
+    }
+    free(joined);
+    return matches;
+}
+
+static bool is_file(struct duck_call call, const char *url) {
+    struct duck_str name = duck_str_of(url);
+    bool exists = false;
+
+    duck.file_system_path_exists(file_system_of(call), &name, &exists,
+                                 call.error);
+    return exists;
+}
+
+/*
+ * Some listings include directories, for which the interface has no test. An
+ * unreadable file also seems not to exist, and must not be left out.
+ */
+static bool is_directory(struct duck_call call, const char *url) {
+    const char *name = strrchr(url, '/');
+    struct string_array below;
+    bool has_entries;
+
+    if (name == NULL || is_file(call, url)) {
+        return false;
+    }
+    below = match_urls(call, url, "/*");
+    has_entries = below.count != 0;
+    string_array_free(&below);
+    return has_entries || strrchr(name, '.') == NULL || name[1] == '.';
+}
+
+static size_t scheme_size(const char *url) {
+    size_t size = strcspn(url, "/");
+
+    return size + strspn(url + size, "/");
+}
+
+/* A listing may respell the scheme, as s3:// for s3a://; `place` follows it. */
+static char *respell(struct duck_call call, const char *place,
+                     const char *match) {
+    char *scheme =
+        duck_strdup(call, (struct duck_str){match, scheme_size(match)});
+    char *spelled = scheme != NULL
+                        ? duck_concat(call, scheme, place + scheme_size(place))
+                        : NULL;
+
+    free(scheme);
+    return spelled;
+}
+
+/* `place` is the directory or pattern that has listed the URL, or NULL. */
+static void add_file(struct duck_source *source, struct duck_call call,
+                     const char *url, const char *place) {
+    uint64_t size = open_url(&source->reader, url, NULL);
+    struct duck_remote *file;
+
+    if (size == 0 && place != NULL && is_directory(call, url)) {
+        return;
+    }
+    file = duck_calloc(call, 1, sizeof *file);
+    if (file == NULL) {
+        return;
+    }
+    *file = (struct duck_remote){
+        .url = duck_strdup(call, duck_str_of(url)),
+        .listed_in = place != NULL ? respell(call, place, url) : NULL,
+        .size = size != 0 ? size : open_url(&source->reader, url, call.error),
+        .next = source->remotes};
+    source->remotes = file;
+    duck_source_add(source, call,
+                    (struct qres_input){.path = file->url,
+                                        .size = file->size,
+                                        .read = on_remote_read,
+                                        .context = file,
+                                        .listed_in = file->listed_in});
+}
+
+void duck_remote_add(struct duck_source *source, struct duck_call call,
+                     const char *url) {
+    const char *below = url[strlen(url) - 1] == '/' ? "**" : "/**";
+    bool is_pattern = strpbrk(url, "*?[") != NULL;
+    size_t first = source->inputs.count;
+    struct string_array matches;
+
+    if (!is_pattern && is_file(call, url)) {
+        add_file(source, call, url, NULL);
+        return;
+    }
+    matches = match_urls(call, url, is_pattern ? "" : below);
+    for (size_t i = 0; i < matches.count && !duck_has_failed(call); i++) {
+        /* A URL with a query, such as a signature, matches itself. */
+        add_file(source, call, matches.items[i],
+                 strcmp(matches.items[i], url) != 0 || !is_pattern ? url
+                                                                   : NULL);
+    }
+    string_array_free(&matches);
+    if (source->inputs.count == first) {
+        duck_fail(call, DUCK_ERROR_IO_GENERAL,
+                  "%s: no matching files found; check the URL and the "
+                  "credentials, and load or register its file system",
+                  url);
+    }
+}
+
+void duck_remote_free(struct duck_remote *file) {
+    while (file != NULL) {
+        struct duck_remote *next = file->next;
+
+        free(file->url);
+        free(file->listed_in);
+        free(file);
+        file = next;
+    }
+}
