@@ -8,11 +8,15 @@
 
 #include "duck_extension.h"
 
+#define EDGE_SIZE 8192 /* holds the metadata at either end of most files */
+
 /* The context of a qres_input. */
 struct duck_remote {
     char *url;
     char *listed_in; /* or NULL */
     uint64_t size;
+    uint8_t head[EDGE_SIZE]; /* these two save many small requests */
+    uint8_t tail[EDGE_SIZE]; /* unused if the head is the whole file */
     struct duck_remote *next;
 };
 
@@ -68,6 +72,13 @@ static int64_t on_remote_read(void *context, uint64_t offset, void *out,
     uint64_t left = offset < file->size ? file->size - offset : 0;
     uint64_t count = size < left ? size : left;
 
+    if (offset + count <= EDGE_SIZE || left <= EDGE_SIZE) {
+        memcpy(out,
+               offset + count <= EDGE_SIZE ? file->head + offset
+                                           : file->tail + EDGE_SIZE - left,
+               (size_t)count);
+        return (int64_t)count;
+    }
     if (reader->file != file &&
         open_url(reader, file->url, call.error) != file->size) {
         duck_fail(call, DUCK_ERROR_IO_GENERAL,
@@ -75,7 +86,7 @@ static int64_t on_remote_read(void *context, uint64_t offset, void *out,
                   file->url);
     }
     reader->file = file;
-    if (count != 0 && !duck_has_failed(call)) {
+    if (!duck_has_failed(call)) {
         duck.file_read_at(reader->open, out, count, offset, call.error);
     }
     thread_reader = reader; /* the file system may have run another query */
@@ -160,7 +171,8 @@ static char *respell(struct duck_call call, const char *place,
 /* `place` is the directory or pattern that has listed the URL, or NULL. */
 static void add_file(struct duck_source *source, struct duck_call call,
                      const char *url, const char *place) {
-    uint64_t size = open_url(&source->reader, url, NULL);
+    struct duck_reader *reader = &source->reader;
+    uint64_t size = open_url(reader, url, NULL);
     struct duck_remote *file;
 
     if (size == 0 && place != NULL && is_directory(call, url)) {
@@ -170,12 +182,21 @@ static void add_file(struct duck_source *source, struct duck_call call,
     if (file == NULL) {
         return;
     }
-    *file = (struct duck_remote){
-        .url = duck_strdup(call, duck_str_of(url)),
-        .listed_in = place != NULL ? respell(call, place, url) : NULL,
-        .size = size != 0 ? size : open_url(&source->reader, url, call.error),
-        .next = source->remotes};
+    file->next = source->remotes;
     source->remotes = file;
+    file->url = duck_strdup(call, duck_str_of(url));
+    file->listed_in = place != NULL ? respell(call, place, url) : NULL;
+    file->size = size != 0 ? size : open_url(reader, url, call.error);
+    reader->file = file;
+    if (file->size != 0) {
+        duck.file_read_at(reader->open, file->head,
+                          file->size < EDGE_SIZE ? file->size : EDGE_SIZE, 0,
+                          call.error);
+    }
+    if (file->size > EDGE_SIZE) {
+        duck.file_read_at(reader->open, file->tail, EDGE_SIZE,
+                          file->size - EDGE_SIZE, call.error);
+    }
     duck_source_add(source, call,
                     (struct qres_input){.path = file->url,
                                         .size = file->size,
