@@ -454,7 +454,7 @@ def test_urls(directory):
     system = MemoryFileSystem()
     for site, value in ("a", 1), ("b", 2):
         qres.write(f"memory://logs/site={site}/day.qres", {"v": np.array([value])})
-    system.pipe({"/logs/_SUCCESS": b"", "/logs/.tmp/a.qres": b"?", "/logs2/a.qres": b""})
+    system.pipe({"/logs/_SUCCESS": b"", "/logs/.tmp/a.qres": b"?", "/logs2.qres": b""})
     connection = connect(directory)
     connection.register_filesystem(system)
     for url in "memory://logs", "memory://logs/", "memory://logs/*/*.qres":
