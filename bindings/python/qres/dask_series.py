@@ -5,6 +5,7 @@ of time, within which the library merges them.
 """
 
 import os
+from collections.abc import Collection
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Optional
@@ -14,11 +15,11 @@ import numpy as np
 from ._native import ffi, lib
 from .calls import Calls
 from .columns import DTYPES, Gathered
-from .dask_parts import Arrays, ColumnType
 from .errors import UsageError
 from .fields import Field
 from .logical import Logical
 from .names import decode
+from .table_parts import Arrays, ColumnType
 
 TIME_MIN, TIME_MAX = -1 << 63, (1 << 63) - 1
 
@@ -71,7 +72,7 @@ class SeriesPart:
         return calls.create(place, lib.series_table_close, function, place, request,
                             *arguments)
 
-    def read(self, names: list[str]) -> Arrays:
+    def read(self, names: list[str], for_arrow: Collection[str] = ()) -> Arrays:
         own = {name: self.columns[name] for name in names if name in self.columns}
         members = [(ffi.new("char[]", one.name), one.role, one.kind)
                    for one in own.values()]

@@ -5,18 +5,19 @@ cannot be imported, `read_dask` returns a frame that reads all partitions instea
 """
 
 import contextlib
+import functools
 import importlib
+from collections.abc import Sequence
 from typing import Any, Optional
 
 import numpy as np
 
-from ._native import lib
-from .casting import null_mask
-from .dask_parts import FilePart, open_part
+from .dask_divisions import has_plain_order, read_values, stored_spans
 from .datasets import Dataset
 from .errors import QresError
 from .pushdown import Condition
-from .table_files import Choice
+from .table_files import Choice, RowGroup
+from .table_parts import FilePart, join_groups, make_parts, open_part, row_ranges
 
 collection, expressions, reductions, sources = (
     importlib.import_module(f"dask.dataframe.dask_expr.{name}")
@@ -26,51 +27,22 @@ Count, Len, Max, Min = reductions.Count, reductions.Len, reductions.Max, reducti
 FromMap: Any = sources.FromMapProjectable
 
 
-def scalar_value(scalar: Any) -> Any:
-    """The value of a struct qres_scalar; timestamps are in nanoseconds."""
-    if scalar.kind <= lib.QRES_F32:
-        return scalar.real
-    if scalar.kind == lib.QRES_U64:
-        return scalar.integer % (1 << 64)
-    return scalar.integer * (1000 if scalar.kind == lib.QRES_TIME_US else 1)
-
-
-def has_plain_order(dataset: Dataset, name: str) -> bool:
-    """Whether pandas orders the values as the statistics do."""
-    field = dataset.field(name)
-    # Only NumPy's floats skip NaN like a null.
-    counts_nan = field.logical.has_nan and dataset.note.flavors[dataset.places[name]]
-    return (field.logical.type == "plain" and field.dtype.kind in "iufM"
-            and field.categories is None and not counts_nan
-            and not dataset.has_noted_type(name))
-
-
-def find_extreme_rows(dataset: Dataset, name: str, sign: int) -> Optional[list[int]]:
-    """The first row of each row group that may have the largest `sign` * value.
+def find_extreme_groups(dataset: Dataset, name: str, is_max: bool) -> list[RowGroup]:
+    """The row groups that may have the extreme value; none if that is unknown.
 
     Statistics are bounds that no row needs to reach, so the most promising row group
     is decoded. Only those whose bound exceeds its actual values can improve on it.
     """
-    groups, statistics = dataset.group_statistics(
-        Choice([], clauses=((Condition(name, "not null"),),)))
-    bounds = {group: sign * scalar_value(one.max if sign > 0 else one.min)
-              for group, one in zip(groups, statistics) if one.has_bounds}
+    spans, sign = stored_spans(dataset, name, True), 1 if is_max else -1
+    bounds = {group: sign * span[is_max] for group, span in spans.items() if span}
     if len(bounds) < 2:
-        return None
+        return []
     best = max(bounds, key=bounds.__getitem__)
-    column = dataset.read(Choice([name], first=best.first, end=best.end))[name]
-    values = np.ma.getdata(column)[~null_mask(column)]
-    if not len(values) or values.dtype != dataset.field(name).dtype:
-        return None
-    extreme = values.max() if sign > 0 else values.min()
-    if values.dtype.kind != "M":
-        reached = extreme.item()
-    elif values.dtype == "M8[ns]":
-        reached = int(extreme.view("i8"))
-    else:
-        reached = int(extreme.astype("M8[us]").view("i8")) * 1000
-    return [group.first for group in groups
-            if group == best or group not in bounds or bounds[group] > sign * reached]
+    if not len(values := read_values(dataset, name, best)):
+        return []
+    reached = sign * (values.max() if is_max else values.min()).item()
+    return [group for group in spans
+            if group == best or group not in bounds or bounds[group] > reached]
 
 
 class ReadTable(FromMap):  # type: ignore[misc]
@@ -78,6 +50,12 @@ class ReadTable(FromMap):  # type: ignore[misc]
 
     _parameters = [*FromMap._parameters, "table"]
     _defaults = {**FromMap._defaults, "table": None}
+
+    @functools.cached_property
+    def frame_meta(self) -> Any:
+        """Dask would rebuild each column of the empty frame at every step."""
+        meta = self.operand("user_meta")
+        return meta if self.columns_operand is None else meta[self.columns_operand]
 
     def _simplify_up(self, parent: Any, dependents: Any) -> Any:
         table: Optional[FilePart] = self.operand("table")
@@ -110,19 +88,18 @@ class ReadTable(FromMap):  # type: ignore[misc]
             is_full = dataset.is_typed and not dataset.row_groups(
                 Choice([], clauses=((Condition(name, "null"),),)))
             return Literal(np.int64(dataset.row_count)) if is_full else None
-        rows = parent.skipna and find_extreme_rows(
-            dataset, name, 1 if type(parent) is Max else -1)
-        parts = self.iterables[0]
-        if rows:
-            firsts = [one.start + one.choice.first for one in parts]
-            parts = [parts[i] for i in np.unique(
-                np.searchsorted(firsts, rows, "right") - 1)]
-        return type(parent)(self.substitute_parameters(
-            {"iterables": [parts], "table": None}), *parent.operands[1:])
+        changes: dict[str, Any] = {"table": None}
+        if groups := parent.skipna and find_extreme_groups(
+                dataset, name, type(parent) is Max):
+            changes.update(user_divisions=None, iterables=[make_parts(
+                dataset, Choice([]), row_ranges(join_groups(dataset, groups)))])
+        return type(parent)(self.substitute_parameters(changes), *parent.operands[1:])
 
 
-def with_statistics(frame: Any, table: FilePart) -> Any:
-    """`frame` is from `from_map`, and has all rows of `table`."""
-    if type(frame.expr) is not FromMap:
-        return frame
-    return collection.new_collection(ReadTable(*frame.expr.operands, table))
+def read_table(reader: Any, parts: Sequence[Any], meta: Any, divisions: Any,
+               table: FilePart) -> Any:
+    """Like `from_map`, for partitions that have all rows of `table`."""
+    return collection.new_collection(ReadTable(
+        func=reader, iterables=[parts], columns=None, args=[], kwargs={},
+        columns_arg_required=True, user_meta=meta, user_divisions=divisions,
+        label="read-qres", table=table))

@@ -82,7 +82,8 @@ def test_random_queries_equal_parquet(directory):
 def test_partitions_and_bytes(directory):
     frame, path = weather().to_pandas(), directory / "a.qres"
     qres.write(path, frame)
-    whole = qres.read_dask(path)
+    assert qres.read_dask(path).npartitions == 1
+    whole = qres.read_dask(path, partition_rows=1)
     assert whole.npartitions == 7 and len(whole) == len(frame)
     with get_task_stream() as tasks:
         found = whole.groupby("site")["a"].max().compute().sort_index()
@@ -98,7 +99,7 @@ def test_partitions_and_bytes(directory):
             part["a"].sum().compute(scheduler="sync")
         size = sum(one.kwargs["end"] - one.kwargs["start"] for one in reads.mock_calls)
         assert abs(size - share * path.stat().st_size) < 30_000, (options, size)
-        assert part.npartitions == (1 if options else 7)
+        assert part.npartitions == 1
 
 
 def test_types_and_index(directory):
@@ -168,6 +169,8 @@ def test_series_of_a_running_recorder(directory):
     expected = pd.read_csv(io.StringIO(command("query", "--state", directory, "air")))
     assert frame.npartitions == 3 and len(found) == 2000 and found["temp"][800] == -1
     same(found, expected.astype(found.dtypes.to_dict()))
+    weeks = qres.read_dask(directory / "archive/air", ["n"], index="time").resample("W")
+    same(weeks.sum().compute(), found.set_index("time")[["n"]].resample("W").sum())
     part = qres.read_dask(directory / "archive/air", ["n"], start="2025-02-02",
                           stop="2025-02-03", filters=[("room", "==", "r0")])
     assert part.npartitions == 1 and list(computed(part)["n"]) == [*range(768, 792, 3)]
@@ -251,7 +254,7 @@ def test_errors(directory):
 def test_a_frame_keeps_its_version_or_fails(directory):
     path, values = directory / "a.qres", np.arange(200_000.0)
     qres.write(path, {"a": values}, level="quick")
-    whole = qres.read_dask(path)
+    whole = qres.read_dask(path, partition_rows=1)
     middle = qres.read_dask(path, filters=[("a", "==", 100_000)])
     assert whole.npartitions > 2 and middle.npartitions == 1
     for _ in range(2):

@@ -13,7 +13,7 @@ from pathlib import Path
 from unittest import TestCase, mock
 
 import arrow_samples
-import dask
+import dask.dataframe
 import numpy as np
 import pandas as pd
 import polars as pl
@@ -194,6 +194,28 @@ def test_dask_answers_from_statistics(directory):
         part = lazy.partitions[i]
         assert (len(part), part.real.max().compute()) == (
             10_000, frame.real[i * 10_000:][:10_000].max())
+
+
+def test_dask_divisions(directory):
+    times = pd.date_range("2025-06-01", periods=40, freq="7min", tz="Europe/Berlin")
+    table = pd.DataFrame({"time": times.repeat(3), "v": np.arange(120.0)})
+    early, late = table[:50], table[50:]  # one time is in both
+    for files, options, is_known in (
+            ((early, late), {}, True),
+            ((early, late), {"start": times[9], "filters": [("v", "<", 70)]}, True),
+            ((table[:48][::-1], table[48:][::-1]), {}, True),
+            ((early[::-1], late), {}, False), ((late, early), {}, False),
+            ((early, late.assign(time=late.time.where(late.v != 99))), {}, False)):
+        write_all(directory, *(one.set_index("time") for one in files))
+        frame = qres.read_dask(directory, **options)
+        expected = pd.concat(files).set_index("time")
+        expected = expected[27:70] if options else expected
+        same(frame.compute(), expected)
+        assert frame.known_divisions == is_known and frame.npartitions == 2
+        if is_known:
+            dask.dataframe.utils.assert_divisions(frame)
+            same(frame.resample("10min").sum().compute(),
+                 expected.resample("10min").sum())
 
 
 def test_dask_does_not_count_malformed_rows(directory):
