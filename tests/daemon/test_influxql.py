@@ -273,20 +273,11 @@ def tag_values_are_filtered_by_value(node):
         assert found == expected, (rest, found)
 
 
-def repeated_queries_read_only_changes(node):
-    """Gaps of two years keep the 20 segments apart."""
-    record(node, [f"m,d=old v=1 {T0 - i * 63_000_000}000000000" for i in range(20)])
-    server = Influx(node, *QUIET)
-    for i in range(20):
-        server.write(f'other{i},d=x s="{"a" * 30_000}" {T0}')
-    show = "SHOW TAG VALUES FROM m WITH KEY = d"
-
-    def ask(text):
-        return [row[1] for row in post(server, text)[1]["series"][0]["values"]]
+def count_repeated_reads(server, query):
+    """The bytes and calls with which a query process repeats a query."""
 
     def count_reads():
-        """The bytes and calls so far of each query process."""
-        assert ask(show) == ["old"]
+        query()
         pid, counts = server.process.pid, {}
         for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
             with suppress(OSError):
@@ -301,7 +292,56 @@ def repeated_queries_read_only_changes(node):
             return None
         return [b - a for a, b in zip(*before.values(), *after.values())]
 
-    size, calls = wait_until(measure, "two queries in one process")
+    return wait_until(measure, "two queries in one process")
+
+
+def one_of_many_series_is_read_alone(node):
+    """The keys take 1 MB in the segment, and the rows 5 MB in the log."""
+    chance = random.Random(128)
+    ids = [f"{chance.getrandbits(160):x}" for _ in range(20_000)]
+    record(node, [f"m,id={name} v=1 {T0}000000000" for name in ids])
+    server = Influx(node, *QUIET)
+    filler = json.dumps("a" * 200)
+    for i in range(0, len(ids), 2000):
+        lines = (f"m,id={name} v=2,s={filler} {T0 + 9}" for name in ids[i:][:2000])
+        assert server.write("\n".join(lines)).status == 204
+    one = f"FROM m WHERE id = '{ids[77]}'"
+
+    def select():
+        rows = post(server, f"SELECT v {one}")[1]["series"][0]["values"]
+        assert [row[1] for row in rows] == expected, rows
+
+    for change, expected in (
+        (f"m,id={ids[77]} v=3 {T0 + 20}", [1, 2, 3]),
+        (f"m,id={ids[77]} v=0 {T0 - 500_000}", [0, 1, 2, 3]),
+        (f"m,id={ids[77]} v=5 {T0}", [0, 5, 2, 3]),
+        (f"m,id={ids[77]} v=6 {T0 + 9}", [0, 5, 6, 3]),
+        (f"DELETE {one} AND time = {T0}s", [0, 6, 3]),
+    ):
+        if change.startswith("DELETE"):
+            assert "error" not in post(server, change)[1]
+        else:
+            assert server.write(change).status == 204
+        size, _ = count_repeated_reads(server, select)
+        assert size < 250_000, (change, expected, size)
+    server.stop()
+
+
+def repeated_queries_read_only_changes(node):
+    """Gaps of two years keep the 20 segments apart."""
+    record(node, [f"m,d=old v=1 {T0 - i * 63_000_000}000000000" for i in range(20)])
+    server = Influx(node, *QUIET)
+    for i in range(20):
+        server.write(f'other{i},d=x s="{"a" * 30_000}" {T0}')
+    show = "SHOW TAG VALUES FROM m WITH KEY = d"
+
+    def ask(text):
+        return [row[1] for row in post(server, text)[1]["series"][0]["values"]]
+
+    def list_tags():
+        assert ask(show) == ["old"]
+
+    size, calls = count_repeated_reads(server, list_tags)
     assert size < 200_000 and calls < 60, (size, calls)
     for change, tags, total in (
         (f"m,d=new v=100 {T0}", ["new", "old"], 120),
@@ -382,6 +422,7 @@ CASES = [
     long_lists_match_as_sets,
     tag_values_are_filtered_by_value,
     repeated_queries_read_only_changes,
+    one_of_many_series_is_read_alone,
     results_beyond_influxdb,
 ]
 

@@ -12,6 +12,7 @@
 #include "row_batch.h"
 #include "rows.h"
 #include "series_scan.h"
+#include "series_snapshot.h"
 #include "series_store.h"
 #include "store_row.h"
 #include "store_series_private.h"
@@ -494,6 +495,113 @@ static void scans_match_the_model_at_every_stage(void **state) {
     close_bench(&bench);
 }
 
+/* Appends all that a cursor returns for the selection, and the schema. */
+static void dump_snapshot(struct snapshot_request request,
+                          struct series_selection selection,
+                          struct u64_array *out) {
+    struct series_snapshot snapshot = {0};
+    struct series_cursor *cursor;
+    const struct series_run *run;
+    struct fault fault = {0};
+
+    expect_success(series_snapshot_open(&snapshot, &request, &fault), &fault);
+    selection.sources = snapshot.sources;
+    selection.fields = &snapshot.summary.fields;
+    (void)series_cursor_open(&cursor, &selection, &fault);
+    while ((run = series_cursor_next(cursor)) != NULL) {
+        for (size_t row = run->first; row < run->end; row++) {
+            const struct series_row head = run_head(run, row);
+            const uint64_t numbers[] = {(uint64_t)head.time_ns, head.sequence,
+                                        head.revision};
+
+            assert_int_equal(ARRAY_APPEND(out, numbers, 3), 0);
+        }
+    }
+    expect_success(fault.result, &fault);
+    assert_int_equal(ARRAY_PUSH(out, summary_cell_count(&snapshot.summary)), 0);
+    series_cursor_close(cursor);
+    series_snapshot_close(&snapshot);
+}
+
+static void cached_snapshots_equal_fresh_ones(void **state) {
+    const struct series_tag tags[] = {{cell_of("room"), cell_of("r1")},
+                                      {cell_of("device"), cell_of("d,=\\ 7")}};
+    struct series_cache cache = {0};
+    uint64_t seed = 128;
+    struct bench bench;
+
+    (void)state;
+    open_bench(&bench);
+    for (unsigned round = 0; round < 120; round++) {
+        struct snapshot_request request = {bench.state, STREAM, ALL_TIME,
+                                           .logged_range = ALL_TIME};
+        const struct series_selection selection = {.range = ALL_TIME,
+                                                   .tags = tags,
+                                                   .tag_count = round % 3,
+                                                   .has_sequences = true};
+        struct u64_array fresh = {0};
+        struct u64_array cached = {0};
+
+        put_random_rows(&bench, &seed, round % 7, 48);
+        commit(&bench);
+        if (round % 25 == 24) {
+            checkpoint(&bench, round == 49);
+        }
+        if (round % 10 >= 6) {
+            request.logged_range.first = (START_S + DAY_S) * SERIES_SECOND_NS;
+        }
+        dump_snapshot(request, selection, &fresh);
+        request.cache = &cache;
+        dump_snapshot(request, selection, &cached);
+        assert_int_equal(cached.count, fresh.count);
+        assert_memory_equal(cached.items, fresh.items,
+                            fresh.count * sizeof(uint64_t));
+        ARRAY_FREE(&fresh);
+        ARRAY_FREE(&cached);
+    }
+    series_cache_free(&cache);
+    close_bench(&bench);
+}
+
+/* The earlier rows become unreadable, so parsing any of them would fail. */
+static void lookup_parses_only_new_logged_rows(void **state) {
+    const struct series_tag tag = {cell_of("device"), cell_of("d,=\\ 77")};
+    struct series_cache cache = {0};
+    struct series_snapshot snapshot = {0};
+    struct fault fault = {0};
+    struct bench bench;
+    const struct snapshot_request request = {bench.state, STREAM, ALL_TIME,
+                                             .logged_range = ALL_TIME,
+                                             .cache = &cache};
+
+    (void)state;
+    open_bench(&bench);
+    for (unsigned round = 1; round <= 4; round++) {
+        struct u32_array spans = {0};
+        struct qres_buffer *parsed;
+
+        for (unsigned device = 1; device <= 100 * round; device++) {
+            put_row(&bench, (struct model_row){.time_s = START_S + round,
+                                               .device = device,
+                                               .stamps = {1}});
+        }
+        commit(&bench);
+        expect_success(series_snapshot_open(&snapshot, &request, &fault),
+                       &fault);
+        assert_int_equal(logged_rows_select(&snapshot.logged, &tag, 1, &spans),
+                         0);
+        assert_int_equal(spans.count, 1);
+        assert_int_equal(
+            snapshot.logged.keys.spans.items[spans.items[0]].row_count, round);
+        parsed = &snapshot.own_log.streams.items[0].rows;
+        memset(parsed->data, 0xff, parsed->size);
+        series_snapshot_close(&snapshot);
+        ARRAY_FREE(&spans);
+    }
+    series_cache_free(&cache);
+    close_bench(&bench);
+}
+
 static void readings_merge_alike_at_every_stage(void **state) {
     uint64_t seed = 42;
     struct bench bench;
@@ -770,6 +878,8 @@ int main(void) {
     static struct rows rows;
 
     ROWS_TEST(&rows, scans_match_the_model_at_every_stage);
+    ROWS_TEST(&rows, cached_snapshots_equal_fresh_ones);
+    ROWS_TEST(&rows, lookup_parses_only_new_logged_rows);
     ROWS_TEST(&rows, readings_merge_alike_at_every_stage);
     ROWS_TEST(&rows, stopped_clock_keeps_every_reading);
     ROWS_TEST(&rows, rows_cross_row_groups_and_windows);

@@ -128,30 +128,15 @@ static int add_snapshot_file(struct snapshot_opening *opening, const char *path,
     return query_control_check(opening->control);
 }
 
-static void add_logged_hours(struct stream_snapshot *snapshot) {
-    const struct logged_rows *logged = &snapshot->series.logged;
-    struct time_ranges *hours = &snapshot->row_hours;
-    struct ns_range known = NO_SPAN;
+static void add_snapshot_series(struct stream_snapshot *snapshot) {
+    const struct series_snapshot *series = &snapshot->series;
+    const struct logged_rows *logged = &series->logged;
 
-    for (size_t i = 0; i < logged->rows.count; i++) {
-        int64_t time_ns = logged->rows.items[i].time_ns;
-
-        if (!ns_range_has(known, time_ns) &&
-            !time_ranges_find(hours, time_ns, &known)) {
-            known = ns_range_outer_hours((struct ns_range){time_ns, time_ns});
-            time_ranges_add(hours, known);
-        }
-    }
+    time_ranges_add_parts(&snapshot->row_hours, ALL_TIME, &logged->hours, true);
     time_ranges_add_parts(
         &snapshot->times,
         (struct ns_range){logged->summary.first_ns, logged->summary.last_ns},
-        hours, true);
-}
-
-static void add_snapshot_series(struct stream_snapshot *snapshot) {
-    const struct series_snapshot *series = &snapshot->series;
-
-    add_logged_hours(snapshot);
+        &logged->hours, true);
     for (size_t i = 0; i < series->sources.count; i++) {
         const struct segment *segment =
             &series->list.segments[series->places[i]];
@@ -266,9 +251,12 @@ static int open_files(struct snapshot_opening *opening,
     struct stream_snapshot *snapshot = opening->snapshot;
     const struct ns_range range = request.range;
 
-    /* As with segments, the schema includes the rest of the range's days. */
-    request.logged_range = (struct ns_range){ns_add(range.first, -DAY_NS),
-                                             ns_add(range.last, DAY_NS)};
+    /*
+     * As with segments, the schema includes the rest of the range's days. Whole
+     * hours let a sliding range reuse the index of the log.
+     */
+    request.logged_range = ns_range_outer_hours((struct ns_range){
+        ns_add(range.first, -DAY_NS), ns_add(range.last, DAY_NS)});
     if (!snapshot->is_missing) {
         RETURN_IF_ERROR(
             series_snapshot_open(&snapshot->series, &request, opening->fault));

@@ -473,7 +473,7 @@ static bool has_late_row(struct sensor_review *review, uint64_t sequence) {
         }
         selection.sources =
             (struct series_sources){series->sources.readers + i, !is_log,
-                                    is_log ? &series->logged : NULL};
+                                    is_log ? series->sources.logged : NULL};
         (void)series_cursor_open(&cursor, &selection, &fault);
         while (!is_late && (run = series_cursor_next(cursor)) != NULL) {
             for (size_t row = run->first; row < run->end; row++) {

@@ -66,26 +66,69 @@ int key_table_text(const struct key_table *table, uint32_t key,
     return QRES_OK;
 }
 
-uint32_t key_table_pair(const struct key_table *table,
-                        const struct series_tag *tag) {
-    uint8_t pair[2 * SERIES_KEY_MAX];
+int key_table_link(struct key_table *table) {
+    RETURN_IF_ERROR(ARRAY_PAD(&table->chains, table->pairs.count));
+    RETURN_IF_ERROR(ARRAY_PAD(&table->links, table->members.count));
+    for (; table->linked_count < table->spans.count; table->linked_count++) {
+        uint32_t key = table->spans.items[table->linked_count].key;
+        uint32_t start = key_table_start(table, key);
 
-    return tag->name.size + tag->value.size >= SERIES_KEY_MAX
-               ? NAME_NONE
-               : name_table_find(
-                     &table->pairs,
-                     (struct qres_cell){pair, series_tag_print(tag, pair) - 1});
-}
+        for (uint32_t i = start; i < table->ends.items[key]; i++) {
+            struct pair_chain *chain =
+                &table->chains.items[table->members.items[i]];
 
-bool key_table_has_pair(const struct key_table *table, uint32_t key,
-                        uint32_t pair) {
-    for (uint32_t i = key_table_start(table, key); i < table->ends.items[key];
-         i++) {
-        if (table->members.items[i] == pair) {
-            return true;
+            if (chain->last <= start) { /* else the key is in the chain */
+                table->links.items[i] =
+                    (struct member_link){chain->last, table->linked_count};
+                *chain = (struct pair_chain){i + 1, chain->count + 1};
+            }
         }
     }
-    return false;
+    return QRES_OK;
+}
+
+static struct pair_chain find_pair_chain(const struct key_table *table,
+                                         const struct series_tag *tag) {
+    uint8_t text[2 * SERIES_KEY_MAX];
+    uint32_t pair = NAME_NONE;
+
+    if (tag->name.size + tag->value.size < SERIES_KEY_MAX) {
+        pair = name_table_find(
+            &table->pairs,
+            (struct qres_cell){text, series_tag_print(tag, text) - 1});
+    }
+    return pair == NAME_NONE ? (struct pair_chain){0}
+                             : table->chains.items[pair];
+}
+
+int key_table_select(struct key_table *table, const struct series_tag *tags,
+                     size_t tag_count, struct u32_array *spans) {
+    const struct key_span *all = table->spans.items;
+    struct pair_chain rarest = {.count = UINT32_MAX};
+
+    for (size_t i = 0; i < tag_count; i++) {
+        struct pair_chain chain;
+
+        RETURN_IF_ERROR(key_table_link(table));
+        chain = find_pair_chain(table, &tags[i]);
+        if (tags[i].value.size != 0 && chain.count < rarest.count) {
+            rarest = chain;
+        }
+    }
+    if (rarest.count == UINT32_MAX) {
+        RETURN_IF_ERROR(ARRAY_RESERVE(spans, table->spans.count));
+        for (uint32_t i = 0; i < table->spans.count; i++) {
+            spans->items[spans->count] = i;
+            spans->count += i == 0 || all[i].key != all[i - 1].key;
+        }
+        return QRES_OK;
+    }
+    RETURN_IF_ERROR(ARRAY_RESIZE(spans, rarest.count));
+    for (uint32_t i = rarest.count; i-- != 0;) {
+        spans->items[i] = table->links.items[rarest.last - 1].span;
+        rarest.last = table->links.items[rarest.last - 1].previous;
+    }
+    return QRES_OK;
 }
 
 void key_table_free(struct key_table *table) {
@@ -93,5 +136,8 @@ void key_table_free(struct key_table *table) {
     ARRAY_FREE(&table->members);
     ARRAY_FREE(&table->ends);
     ARRAY_FREE(&table->spans);
+    ARRAY_FREE(&table->chains);
+    ARRAY_FREE(&table->links);
+    table->linked_count = 0;
     qres_buffer_free(&table->last);
 }

@@ -34,6 +34,17 @@ struct key_span {
 
 ARRAY_STRUCT(key_spans, struct key_span);
 
+/* The members with one pair form a chain. Links are 1 + an index, or 0. */
+struct pair_chain {
+    uint32_t last;
+    uint32_t count;
+};
+
+struct member_link {
+    uint32_t previous;
+    uint32_t span; /* the first of its key */
+};
+
 /* Zeroed is empty. Functions that return int return 0 or QRES_E_MEMORY. */
 struct key_table {
     struct name_table pairs;
@@ -41,6 +52,11 @@ struct key_table {
     struct u32_array ends;    /* of each key in `members` */
     struct key_spans spans;   /* in the order of the rows */
     struct qres_buffer last;  /* the key that was added last */
+
+    /* The inverted index, after key_table_link(). */
+    ARRAY(struct pair_chain) chains; /* by pair */
+    ARRAY(struct member_link) links; /* by member */
+    uint32_t linked_count;           /* of spans */
 };
 
 /* ==== Segment summary (segment_summary.c) ================================= */
@@ -123,11 +139,13 @@ struct segment_reader {
     enum segment_hold hold;
     struct segment_file *file;
     struct segment_summary summary;
-    size_t summary_size;   /* bytes in the file, with the key table */
-    uint64_t group_cells;  /* of its largest row group */
-    struct key_table keys; /* after segment_reader_keys() */
-    bool is_damaged;       /* for the caller */
-    bool is_cached;        /* a cache owns the summary and the keys */
+    size_t summary_size;         /* bytes in the file, with the key table */
+    uint64_t group_cells;        /* of its largest row group */
+    struct key_table keys;       /* after segment_reader_keys() */
+    bool is_damaged;             /* for the caller */
+    bool is_cached;              /* the cache owns the summary and the keys */
+    struct segment_cache *cache; /* or NULL */
+    uint32_t cache_entry;
     const struct tombstones *tombstones; /* that cursors apply; or NULL */
     uint64_t end_sequence;               /* set along with them */
 };
@@ -155,13 +173,15 @@ int segment_reader_open(struct segment_reader *reader, char *path,
                         enum segment_hold hold, struct fault *fault);
 
 /*
- * The summaries and keys of files that were opened before. A file that has
- * changed gets a new entry, and a full cache accepts none. Zeroed is empty.
+ * The summaries and keys of files that were opened before. Large ones enter
+ * only when a cursor looks up a tag in them. A file that has changed gets a new
+ * entry, and a full cache accepts none. Zeroed is empty. It must not move.
  */
 struct segment_cache {
-    struct name_table versions;           /* the status and path of each file */
-    ARRAY(struct segment_reader) entries; /* without files */
-    size_t size;                          /* bytes, roughly */
+    struct name_table versions; /* the status and path of each file */
+    ARRAY(struct cached_segment) entries;
+    size_t size;        /* bytes, roughly */
+    size_t lookup_size; /* the same for what lookups have added */
 };
 
 /* As segment_reader_open(). The cache is NULL, or outlives the reader. */
@@ -169,7 +189,7 @@ int segment_cache_open(struct segment_cache *cache,
                        struct segment_reader *reader, char *path,
                        enum segment_hold hold, struct fault *fault);
 /* The same with SEGMENT_CLOSED, if the cache has the file. Else no effect. */
-bool segment_cache_recall(const struct segment_cache *cache,
+bool segment_cache_recall(struct segment_cache *cache,
                           struct segment_reader *reader, char *path);
 void segment_cache_free(struct segment_cache *cache);
 

@@ -8,6 +8,7 @@
 #include "group_index.h"
 #include "input.h"
 #include "segment_file.h"
+#include "state_file.h"
 #include "typed_table.h"
 
 #define DAMAGED_INDEX                                                          \
@@ -16,7 +17,12 @@
 
 #define SEGMENT_CACHE_SIZE_MAX    ((size_t)8 << 20)
 #define CACHED_SUMMARY_SIZE_MAX   65536
-#define CACHED_SIZE(summary_size) (2048 + 4 * (summary_size)) /* estimate */
+#define CACHED_SIZE(summary_size) (2048 + 5 * (summary_size)) /* estimate */
+
+/* Reading a larger summary again would cost more than the lookup of a key. */
+#define LOOKUP_SUMMARY_SIZE_MIN   16384
+#define LOOKUP_CACHE_SIZE_MAX     ((size_t)64 << 20)
+#define LOOKUP_SIZE(summary_size) (524288 + 8 * (summary_size)) /* estimate */
 
 struct segment_file {
     struct input in;
@@ -31,6 +37,15 @@ struct segment_decoder {
     struct group_index index;
     uint64_t schema_offset; /* of the last row group */
     bool has_keys;
+};
+
+struct cached_segment {
+    struct segment_summary summary; /* these four as in a reader */
+    size_t summary_size;
+    uint64_t group_cells;
+    struct key_table keys;
+    bool keeps_decoder;
+    struct segment_decoder *decoder; /* that no reader uses; or NULL */
 };
 
 /* ---- the file ----------------------------------------------------------- */
@@ -120,15 +135,32 @@ static int load_segment_index(struct segment_reader *reader,
     return typed_table_finalize(&decoder->table, in, &decoder->index, fault);
 }
 
-static void unload_segment(struct segment_reader *reader) {
-    struct segment_decoder *decoder = reader->file->decoder;
-
+static void free_segment_decoder(struct segment_decoder *decoder) {
     if (decoder != NULL) {
         file_reader_close(&decoder->chunks);
         typed_table_close(&decoder->table);
         group_index_free(&decoder->index);
     }
     free(decoder);
+}
+
+static struct cached_segment *
+find_cached_segment(const struct segment_reader *reader) {
+    return reader->is_cached
+               ? &reader->cache->entries.items[reader->cache_entry]
+               : NULL;
+}
+
+static void unload_segment(struct segment_reader *reader) {
+    struct segment_decoder *decoder = reader->file->decoder;
+    struct cached_segment *entry = find_cached_segment(reader);
+
+    if (entry != NULL && entry->keeps_decoder && entry->decoder == NULL &&
+        decoder != NULL && decoder->has_keys) {
+        entry->decoder = decoder;
+    } else {
+        free_segment_decoder(decoder);
+    }
     reader->file->decoder = NULL;
     if (!reader->is_cached) {
         key_table_free(&reader->keys);
@@ -161,14 +193,15 @@ static int read_segment_summary(struct segment_reader *reader,
 
 void segment_reader_rest(struct segment_reader *reader) {
     release_descriptor(reader);
-    if (reader->hold != SEGMENT_LOADED) {
-        unload_segment(reader);
-    } else if (reader->file->decoder != NULL) {
+    if (reader->file->decoder != NULL) {
         struct file_reader *chunks = &reader->file->decoder->chunks;
 
         free(chunks->work);
         chunks->work = NULL;
         chunks->work_rows = 0;
+    }
+    if (reader->hold != SEGMENT_LOADED) {
+        unload_segment(reader);
     }
 }
 
@@ -331,8 +364,8 @@ int segment_reader_keys(struct segment_reader *reader, uint64_t *lost_count,
     } else if (!reader->is_cached && !reader->file->decoder->has_keys) {
         result = load_keys(reader, &cause);
     }
-    *lost_count = reader->summary.table_row_count;
-    for (size_t i = 0; i < reader->keys.spans.count; i++) {
+    *lost_count = result == QRES_OK ? 0 : reader->summary.table_row_count;
+    for (size_t i = 0; result != QRES_OK && i < reader->keys.spans.count; i++) {
         *lost_count -= reader->keys.spans.items[i].row_count;
     }
     return end_access(reader, result, &cause, fault);
@@ -340,66 +373,75 @@ int segment_reader_keys(struct segment_reader *reader, uint64_t *lost_count,
 
 /* ---- opening ------------------------------------------------------------ */
 
-static int identify_segment(const char *path,
-                            const struct platform_status *facts,
-                            struct qres_buffer *version) {
+static struct qres_cell identify_segment(const struct segment_reader *reader,
+                                         char out[STATE_PATH_SIZE]) {
+    const struct platform_status *facts = &reader->file->facts;
     const uint64_t numbers[] = {facts->inode,
                                 facts->size,
                                 (uint64_t)facts->modified.seconds,
                                 facts->modified.nanoseconds,
                                 (uint64_t)facts->changed.seconds,
                                 facts->changed.nanoseconds};
+    size_t size = strnlen(reader->path, STATE_PATH_SIZE - sizeof numbers);
 
-    RETURN_IF_ERROR(qres_buffer_put(version, numbers, sizeof numbers));
-    return qres_buffer_put(version, path, strlen(path));
+    memcpy(out, numbers, sizeof numbers);
+    memcpy(out + sizeof numbers, reader->path, size);
+    return (struct qres_cell){(const uint8_t *)out, sizeof numbers + size};
 }
 
-/* Damaged keys stay out, so that each query that needs them reports them. */
-static void add_to_segment_cache(struct segment_cache *cache,
-                                 struct segment_reader *reader,
-                                 struct qres_cell version) {
-    if (cache->size < SEGMENT_CACHE_SIZE_MAX && reader->summary.has_key_table &&
-        reader->summary_size <= CACHED_SUMMARY_SIZE_MAX &&
-        load_keys(reader, &(struct fault){0}) == QRES_OK &&
+/* The reader has loaded its keys. Another one may have added the file since. */
+static bool add_to_segment_cache(struct segment_reader *reader) {
+    struct segment_cache *cache = reader->cache;
+    char version[STATE_PATH_SIZE];
+
+    reader->cache_entry = (uint32_t)cache->entries.count;
+    reader->is_cached =
+        key_table_link(&reader->keys) == QRES_OK &&
         ARRAY_RESERVE(&cache->entries, 1) == QRES_OK &&
-        name_table_add(&cache->versions, version) != NAME_NONE) {
-        struct segment_reader *entry =
-            &cache->entries.items[cache->entries.count++];
-
-        reader->is_cached = true;
-        *entry = *reader;
-        entry->path = NULL;
-        entry->file = NULL;
-        cache->size += CACHED_SIZE(reader->summary_size);
+        name_table_add(&cache->versions, identify_segment(reader, version)) ==
+            reader->cache_entry;
+    if (reader->is_cached) {
+        cache->entries.items[cache->entries.count++] =
+            (struct cached_segment){reader->summary, reader->summary_size,
+                                    reader->group_cells, .keys = reader->keys};
     }
+    return reader->is_cached;
 }
 
-/* `version` is scratch. */
-static int find_segment_summary(struct segment_cache *cache,
-                                struct segment_reader *reader,
-                                struct qres_buffer *version,
+static bool recall_segment(struct segment_reader *reader) {
+    char version[STATE_PATH_SIZE];
+    const struct cached_segment *entry;
+
+    reader->cache_entry = name_table_find(&reader->cache->versions,
+                                          identify_segment(reader, version));
+    reader->is_cached = reader->cache_entry != NAME_NONE;
+    entry = find_cached_segment(reader);
+    if (entry != NULL) {
+        reader->summary = entry->summary;
+        reader->summary_size = entry->summary_size;
+        reader->group_cells = entry->group_cells;
+        reader->keys = entry->keys;
+    }
+    return reader->is_cached;
+}
+
+static int find_segment_summary(struct segment_reader *reader,
                                 struct fault *fault) {
-    uint32_t number = NAME_NONE;
+    struct segment_cache *cache = reader->cache;
 
     RETURN_IF_ERROR(open_segment_file(reader, fault));
-    if (cache != NULL) {
-        RETURN_IF_ERROR(
-            identify_segment(reader->path, &reader->file->facts, version));
-        number = name_table_find(&cache->versions, qres_buffer_view(version));
-    }
-    if (number != NAME_NONE) {
-        struct segment_reader entry = cache->entries.items[number];
-
-        entry.path = reader->path;
-        entry.file = reader->file;
-        entry.hold = reader->hold;
-        *reader = entry;
+    if (cache != NULL && recall_segment(reader)) {
         return QRES_OK;
     }
     RETURN_IF_ERROR(load_segment_index(reader, fault));
     RETURN_IF_ERROR(read_segment_summary(reader, fault));
-    if (cache != NULL) {
-        add_to_segment_cache(cache, reader, qres_buffer_view(version));
+    /* Damaged keys stay out, so each query that needs them reports them. */
+    if (cache != NULL && cache->size < SEGMENT_CACHE_SIZE_MAX &&
+        reader->summary.has_key_table &&
+        reader->summary_size <= CACHED_SUMMARY_SIZE_MAX &&
+        load_keys(reader, &(struct fault){0}) == QRES_OK &&
+        add_to_segment_cache(reader)) {
+        cache->size += CACHED_SIZE(reader->summary_size);
     }
     return QRES_OK;
 }
@@ -407,42 +449,33 @@ static int find_segment_summary(struct segment_cache *cache,
 int segment_cache_open(struct segment_cache *cache,
                        struct segment_reader *reader, char *path,
                        enum segment_hold hold, struct fault *fault) {
-    struct qres_buffer version = {0};
     struct fault cause = {0};
     int result;
 
-    *reader = (struct segment_reader){.hold = hold};
+    *reader = (struct segment_reader){.hold = hold, .cache = cache};
     reader->path = path;
     reader->file = calloc(1, sizeof *reader->file);
     if (path == NULL || reader->file == NULL) {
         return fault_code(fault, QRES_E_MEMORY);
     }
-    result = find_segment_summary(cache, reader, &version, &cause);
-    qres_buffer_free(&version);
+    result = find_segment_summary(reader, &cause);
     segment_reader_rest(reader);
     return end_access(reader, result, &cause, fault);
 }
 
-bool segment_cache_recall(const struct segment_cache *cache,
+bool segment_cache_recall(struct segment_cache *cache,
                           struct segment_reader *reader, char *path) {
-    struct segment_file *file = calloc(1, sizeof *file);
-    struct qres_buffer version = {0};
-    uint32_t number = NAME_NONE;
+    struct segment_reader found = {.hold = SEGMENT_CLOSED, .cache = cache};
 
-    if (cache != NULL && path != NULL && file != NULL &&
-        platform_stat(path, &file->facts) == 0 &&
-        identify_segment(path, &file->facts, &version) == QRES_OK) {
-        number = name_table_find(&cache->versions, qres_buffer_view(&version));
-    }
-    qres_buffer_free(&version);
-    if (number == NAME_NONE) {
-        free(file);
+    found.path = path;
+    found.file = calloc(1, sizeof *found.file);
+    if (cache == NULL || path == NULL || found.file == NULL ||
+        platform_stat(path, &found.file->facts) != 0 ||
+        !recall_segment(&found)) {
+        free(found.file);
         return false;
     }
-    *reader = cache->entries.items[number];
-    reader->path = path;
-    reader->file = file;
-    reader->hold = SEGMENT_CLOSED;
+    *reader = found;
     return true;
 }
 
@@ -455,24 +488,52 @@ void segment_cache_free(struct segment_cache *cache) {
     for (size_t i = 0; i < cache->entries.count; i++) {
         summary_free(&cache->entries.items[i].summary);
         key_table_free(&cache->entries.items[i].keys);
+        free_segment_decoder(cache->entries.items[i].decoder);
     }
     ARRAY_FREE(&cache->entries);
     name_table_free(&cache->versions);
-    cache->size = 0;
+    cache->size = cache->lookup_size = 0;
+}
+
+void segment_reader_expect_lookups(struct segment_reader *reader) {
+    struct segment_cache *cache = reader->cache;
+    struct cached_segment *entry;
+
+    if (cache == NULL || cache->lookup_size >= LOOKUP_CACHE_SIZE_MAX ||
+        reader->summary_size < LOOKUP_SUMMARY_SIZE_MIN) {
+        return;
+    }
+    if (!reader->is_cached && reader->summary.has_key_table &&
+        reader->file->decoder != NULL && reader->file->decoder->has_keys) {
+        (void)add_to_segment_cache(reader);
+    }
+    entry = find_cached_segment(reader);
+    if (entry != NULL && !entry->keeps_decoder) {
+        entry->keeps_decoder = true;
+        cache->lookup_size += LOOKUP_SIZE(reader->summary_size);
+    }
 }
 
 /* A reader with cached keys needs the index only for rows. */
 static int require_segment_index(struct segment_reader *reader,
                                  struct fault *fault) {
+    struct cached_segment *entry = find_cached_segment(reader);
     int result;
 
     if (reader->file->decoder != NULL) {
+        return QRES_OK;
+    }
+    if (entry != NULL && entry->decoder != NULL) {
+        reader->file->decoder = entry->decoder;
+        reader->file->decoder->chunks.in = &reader->file->in;
+        entry->decoder = NULL;
         return QRES_OK;
     }
     result = load_segment_index(reader, fault);
     if (result == QRES_OK) {
         result =
             place_spans(&reader->keys.spans, &reader->file->decoder->index);
+        reader->file->decoder->has_keys = result == QRES_OK;
     }
     if (result != QRES_OK) {
         unload_segment(reader);

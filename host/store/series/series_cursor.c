@@ -12,17 +12,17 @@
 
 struct cursor_source {
     struct segment_reader *reader; /* NULL: the log */
-    const struct logged_rows *logged;
+    struct logged_rows *logged;
     struct u32_array logged_fields; /* their numbers in the cursor */
     uint64_t sequence_offset;
     struct segment_group group;
-    struct u32_array pairs; /* of the selected tags */
+    struct u32_array listed; /* the first span of each key that may match */
+    size_t next_listed;
     struct qres_buffer key_text;
     struct series_key key;
-    struct time_ranges deleted; /* of the key */
-    const struct key_span *spans;
-    size_t span_count;
-    size_t first_span; /* of the key; `span_count` after the last one */
+    struct time_ranges deleted;   /* of the key */
+    const struct key_table *keys; /* NULL after the last key */
+    size_t first_span;            /* of the key */
     size_t end_span;
     size_t next_span;
     size_t row; /* the unread rows of the span before that one */
@@ -70,24 +70,24 @@ static void close_cursor_source(struct cursor_source *source) {
         segment_group_free(&source->group);
         segment_reader_rest(source->reader);
     }
-    ARRAY_FREE(&source->pairs);
+    ARRAY_FREE(&source->listed);
     ARRAY_FREE(&source->logged_fields);
     time_ranges_free(&source->deleted);
     qres_buffer_free(&source->key_text);
     *source = (struct cursor_source){0};
 }
 
-/* Finds the spans of the key at `first_span`. Returns whether it may match. */
+/* Finds the spans of the key at `first_span`. Returns whether it has rows. */
 static bool survey_key(const struct series_cursor *cursor,
                        struct cursor_source *source) {
-    uint32_t key = source->spans[source->first_span].key;
-    bool matches = true;
+    const struct key_spans *spans = &source->keys->spans;
+    uint32_t key = spans->items[source->first_span].key;
 
     source->key = (struct series_key){qres_cell_of(""), NO_SPAN, 0};
-    for (; source->end_span < source->span_count &&
-           source->spans[source->end_span].key == key;
+    for (; source->end_span < spans->count &&
+           spans->items[source->end_span].key == key;
          source->end_span++) {
-        const struct key_span *span = &source->spans[source->end_span];
+        const struct key_span *span = &spans->items[source->end_span];
         struct ns_range times =
             ns_range_clip(span->times, cursor->selection.range);
 
@@ -96,11 +96,7 @@ static bool survey_key(const struct series_cursor *cursor,
             source->key.row_count += span->row_count;
         }
     }
-    for (size_t i = 0; i < source->pairs.count && matches; i++) {
-        matches = key_table_has_pair(&source->reader->keys, key,
-                                     source->pairs.items[i]);
-    }
-    return matches && source->key.row_count != 0;
+    return source->key.row_count != 0;
 }
 
 /* Sets `deleted`, and returns whether that has all selected times. */
@@ -124,24 +120,22 @@ static int advance_key(const struct series_cursor *cursor,
     const struct series_selection *selection = &cursor->selection;
     struct qres_buffer *text = &source->key_text;
 
-    while ((source->first_span = source->end_span) < source->span_count) {
-        uint32_t key = source->spans[source->first_span].key;
+    while (source->next_listed < source->listed.count) {
+        uint32_t span = source->listed.items[source->next_listed++];
+        uint32_t key = source->keys->spans.items[span].key;
 
+        source->first_span = source->end_span = span;
         if (!survey_key(cursor, source)) {
             continue;
         }
-        if (source->reader == NULL) {
-            source->key.text =
-                name_table_at(&source->logged->stream->keys, key);
-        } else if (key_table_text(&source->reader->keys, key, text) !=
-                   QRES_OK) {
+        if (key_table_text(source->keys, key, text) != QRES_OK) {
             return QRES_E_MEMORY;
-        } else if (text->size != 0) {
+        }
+        if (text->size != 0) {
             source->key.text = (struct qres_cell){text->data, text->size};
         }
-        if ((source->pairs.count == selection->tag_count ||
-             series_key_matches(source->key.text, selection->tags,
-                                selection->tag_count)) &&
+        if (series_key_matches(source->key.text, selection->tags,
+                               selection->tag_count) &&
             !find_deleted_times(source)) {
             return source->deleted.lacks_memory ? QRES_E_MEMORY : QRES_OK;
         }
@@ -160,16 +154,12 @@ static int open_segment_source(struct series_cursor *cursor,
     if (segment_reader_keys(reader, &lost_count, &damage) != QRES_OK) {
         RETURN_IF_ERROR(report_unreadable(cursor, reader, &damage, lost_count));
     }
-    source->spans = reader->keys.spans.items;
-    source->span_count = reader->keys.spans.count;
-    for (size_t i = 0; i < selection->tag_count; i++) {
-        const struct series_tag *tag = &selection->tags[i];
-
-        if (tag->value.size != 0) {
-            RETURN_IF_ERROR(
-                ARRAY_PUSH(&source->pairs, key_table_pair(&reader->keys, tag)));
-        }
+    source->keys = &reader->keys;
+    if (selection->tag_count != 0) {
+        segment_reader_expect_lookups(reader);
     }
+    RETURN_IF_ERROR(key_table_select(&reader->keys, selection->tags,
+                                     selection->tag_count, &source->listed));
     RETURN_IF_ERROR(
         segment_group_open(&source->group, reader, selection->fields));
     return advance_key(cursor, source);
@@ -177,7 +167,7 @@ static int open_segment_source(struct series_cursor *cursor,
 
 static int open_log_source(struct series_cursor *cursor,
                            struct cursor_source *source) {
-    const struct logged_rows *logged = source->logged;
+    struct logged_rows *logged = source->logged;
     const struct name_table *numbers =
         cursor->has_readings ? &cursor->all_fields : cursor->selection.fields;
     const struct name_table *fields;
@@ -189,8 +179,10 @@ static int open_log_source(struct series_cursor *cursor,
             ARRAY_PUSH(&source->logged_fields,
                        name_table_find(numbers, name_table_at(fields, i))));
     }
-    source->spans = logged->spans.items;
-    source->span_count = logged->spans.count;
+    source->keys = &logged->keys;
+    RETURN_IF_ERROR(logged_rows_select(logged, cursor->selection.tags,
+                                       cursor->selection.tag_count,
+                                       &source->listed));
     return advance_key(cursor, source);
 }
 
@@ -208,7 +200,7 @@ static int add_cursor_sources(struct series_cursor *cursor,
     }
     source.reader = NULL;
     source.logged = all->logged;
-    return all->logged != NULL && all->logged->spans.count != 0
+    return all->logged != NULL && all->logged->keys.spans.count != 0
                ? ARRAY_PUSH(&cursor->sources, source)
                : QRES_OK;
 }
@@ -295,7 +287,7 @@ static void find_lowest_key(struct series_cursor *cursor) {
     cursor->active.count = 0;
     for (size_t i = 0; i < cursor->sources.count; i++) {
         struct cursor_source *source = &cursor->sources.items[i];
-        int order = source->span_count == 0 ? 1
+        int order = source->keys == NULL ? 1
                     : cursor->active.count == 0
                         ? -1
                         : qres_cell_compare(source->key.text, key->text);
@@ -331,6 +323,10 @@ const struct series_key *series_cursor_key(struct series_cursor *cursor) {
 
 /* ---- the next row of the key -------------------------------------------- */
 
+static struct ns_range next_span_times(const struct cursor_source *source) {
+    return source->keys->spans.items[source->next_span].times;
+}
+
 void series_cursor_seek(struct series_cursor *cursor, struct ns_range range) {
     cursor->range = range = ns_range_clip(range, cursor->key.times);
     cursor->next_same = cursor->same.count;
@@ -341,7 +337,7 @@ void series_cursor_seek(struct series_cursor *cursor, struct ns_range range) {
         source->next_span =
             ns_range_is_empty(range) ? source->end_span : source->first_span;
         while (source->next_span < source->end_span &&
-               source->spans[source->next_span].times.last < range.first) {
+               next_span_times(source).last < range.first) {
             source->next_span++;
         }
     }
@@ -393,7 +389,8 @@ static int decode_span(struct series_cursor *cursor,
 
 static int enter_span(struct series_cursor *cursor,
                       struct cursor_source *source) {
-    const struct key_span *span = &source->spans[source->next_span++];
+    const struct key_span *span =
+        &source->keys->spans.items[source->next_span++];
 
     if (source->reader != NULL && source->group.index != span->group) {
         RETURN_IF_ERROR(
@@ -463,7 +460,7 @@ static struct cursor_source *find_next_source(struct series_cursor *cursor,
         if (source->row != source->end_row) {
             time_ns = source_time(source, source->row);
         } else if (source->next_span != source->end_span) {
-            time_ns = source->spans[source->next_span].times.first;
+            time_ns = next_span_times(source).first;
         } else {
             continue;
         }
@@ -617,9 +614,8 @@ static bool may_repeat_time(const struct cursor_source *source, int64_t time_ns,
             return true;
         }
     }
-    return others_ns == time_ns ||
-           (source->next_span != source->end_span &&
-            source->spans[source->next_span].times.first == time_ns);
+    return others_ns == time_ns || (source->next_span != source->end_span &&
+                                    next_span_times(source).first == time_ns);
 }
 
 /* The source of the next row if that has this time. It has all its fields. */
@@ -641,7 +637,8 @@ static int find_same_time(struct series_cursor *cursor, int64_t time_ns,
         } else if (source->reader != NULL && source->group.fields != all &&
                    all->count != cursor->selection.fields->count) {
             RETURN_IF_ERROR(decode_span(
-                cursor, source, &source->spans[source->next_span - 1], all));
+                cursor, source,
+                &source->keys->spans.items[source->next_span - 1], all));
         } else {
             *found = source;
         }
@@ -764,8 +761,8 @@ static size_t find_direct_end(const struct series_cursor *cursor,
     }
     /* A row with long strings can continue in the next row group. */
     if (source->next_span != source->end_span &&
-        source->spans[source->next_span].times.first < others_ns) {
-        others_ns = source->spans[source->next_span].times.first;
+        next_span_times(source).first < others_ns) {
+        others_ns = next_span_times(source).first;
     }
     end = find_later_row(source, others_ns - 1);
     return cursor->key.text.size == 0 || source->reader->summary.has_readings

@@ -29,7 +29,7 @@ struct series_run;
 struct series_sources {
     struct segment_reader *readers; /* [count] */
     size_t count;
-    const struct logged_rows *logged; /* or NULL */
+    struct logged_rows *logged; /* or NULL */
 };
 
 /* What it points to must outlive the cursor. */

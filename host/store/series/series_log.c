@@ -11,7 +11,8 @@
 #include "row_batch.h"
 #include "series_log.h"
 
-#define LOG_CACHE_SIZE_MAX ((size_t)4 << 20)
+#define LOG_CACHE_SIZE_MAX ((size_t)16 << 20) /* besides the log in use */
+#define INDEXED_KEY_SIZE   128                /* estimate */
 
 struct logged_scope {
     uint64_t first_sequence;
@@ -141,6 +142,9 @@ static int add_numbered(struct logged_stream *stream, uint64_t position,
     if (stream->records.count == 0 || position < stream->first_sequence) {
         stream->first_sequence = position;
     }
+    stream->times =
+        ns_range_join(stream->records.count == 0 ? NO_SPAN : stream->times,
+                      (struct ns_range){first_ns, last_ns});
     if (end > stream->end_sequence) {
         stream->end_sequence = end;
     }
@@ -177,6 +181,9 @@ int series_log_add(void *context, const struct shared_log_record *record,
         return fault_memory(fault);
     }
     stream = &log->streams.items[number];
+    if (record->position < stream->end_sequence) {
+        logged_rows_free(&log->index); /* it accepts only later rows */
+    }
     result = (record->kind == SHARED_LOG_SERIES ? add_plain : add_numbered)(
         stream, record->position, record->payload);
     stream->is_malformed |= result == QRES_E_DATA;
@@ -252,6 +259,7 @@ void series_log_free(struct series_log *log) {
         qres_buffer_free(&stream->notes);
         qres_buffer_free(&stream->rows);
     }
+    logged_rows_free(&log->index);
     name_table_free(&log->names);
     ARRAY_FREE(&log->streams);
 }
@@ -259,7 +267,8 @@ void series_log_free(struct series_log *log) {
 /* ---- the cache ---------------------------------------------------------- */
 
 static size_t measure_series_log(const struct series_log *log) {
-    size_t size = 0;
+    size_t size = log->index.rows.count * sizeof(struct logged_row) +
+                  log->index.keys.spans.count * INDEXED_KEY_SIZE;
 
     for (size_t i = 0; i < log->streams.count; i++) {
         const struct logged_stream *stream = &log->streams.items[i];
@@ -286,7 +295,13 @@ int series_log_take(struct series_log *log, struct series_log_cache *cache,
     }
     *log = cache->logs.items[slot];
     cache->logs.items[slot] = (struct series_log){0};
-    cache->size -= measure_series_log(log);
+    for (size_t i = 0, size = 0; i < cache->logs.count; i++) {
+        size += measure_series_log(&cache->logs.items[i]);
+        if (size > LOG_CACHE_SIZE_MAX) {
+            series_log_free(&cache->logs.items[i]);
+            cache->logs.items[i] = (struct series_log){0};
+        }
+    }
     if (log->end.offset == 0 ||
         read_new_records(log, state, stream, &(struct fault){0}) != QRES_OK ||
         log->end.offset == 0) {
@@ -298,13 +313,9 @@ int series_log_take(struct series_log *log, struct series_log_cache *cache,
 }
 
 void series_log_return(struct series_log *log, struct series_log_cache *cache) {
-    size_t size = measure_series_log(log);
-
     if (log->cache_slot != 0 && log->end.offset != 0 &&
-        cache->size + size <= LOG_CACHE_SIZE_MAX &&
         cache->logs.items[log->cache_slot - 1].cache_slot == 0) {
         cache->logs.items[log->cache_slot - 1] = *log;
-        cache->size += size;
     } else {
         series_log_free(log);
     }
@@ -317,7 +328,6 @@ void series_log_cache_free(struct series_log_cache *cache) {
     }
     ARRAY_FREE(&cache->logs);
     name_table_free(&cache->streams);
-    cache->size = 0;
 }
 
 /* ---- rows --------------------------------------------------------------- */
@@ -354,7 +364,7 @@ static int pass_record(const struct logged_stream *stream,
         row.key = resolve_label(numbers, KEY_LABEL(key));
         row.layout =
             resolve_label(numbers, LAYOUT_LABEL(code >> TIME_UNIT_BITS));
-        row.values = in.data + in.position;
+        row.values = record->offset + in.position;
         (void)numbered_text(&in);
         if (in.error != QRES_OK || !is_in_logged_range(&record->range, &row)) {
             return QRES_E_DATA;
@@ -391,8 +401,7 @@ int logged_row_values(const struct logged_stream *stream,
                       const struct logged_row *row,
                       struct series_value *values) {
     const struct logged_layout *layout = &stream->layouts.items[row->layout];
-    struct qres_reader in = {stream->rows.data, stream->rows.size,
-                             (size_t)(row->values - stream->rows.data),
+    struct qres_reader in = {stream->rows.data, stream->rows.size, row->values,
                              QRES_OK};
     size_t size = (size_t)numbered_varint(&in);
 

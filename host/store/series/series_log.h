@@ -33,9 +33,9 @@ struct logged_layout {
 struct logged_row {
     int64_t time_ns;
     uint64_t sequence;
-    const uint8_t *values; /* valid until the log is freed */
-    uint32_t key;          /* in logged_stream.keys */
-    uint32_t layout;       /* in logged_stream.layouts */
+    size_t values;   /* their offset in logged_stream.rows */
+    uint32_t key;    /* in logged_stream.keys */
+    uint32_t layout; /* in logged_stream.layouts */
 };
 
 /* The tables are complete after series_log_read(); entries may be unused. */
@@ -45,6 +45,7 @@ struct logged_stream {
     ARRAY(struct logged_layout) layouts;
     uint64_t first_sequence;
     uint64_t end_sequence;    /* after its last row */
+    struct ns_range times;    /* includes those of its rows */
     struct qres_buffer notes; /* of all records, joined */
     bool is_malformed;        /* its rows cannot be read */
     struct fault failure;     /* set by series_store_checkpoint() */
@@ -57,13 +58,35 @@ struct logged_stream {
     struct qres_buffer rows;
 };
 
+/*
+ * The logged rows that no segment has, indexed by key (logged_rows.c). Spec:
+ * spec/series.md 3.1. Values stay encoded in the log, which must outlive the
+ * rows. Zeroed is empty.
+ */
+struct logged_rows {
+    const struct logged_stream *stream;
+    ARRAY(struct logged_row) rows; /* each span in the order of a segment */
+    struct key_table keys;         /* with one span per key */
+    struct segment_summary summary;
+    uint64_t first_sequence;
+    struct time_ranges hours; /* that have rows */
+
+    /* Private. */
+    ARRAY(struct logged_key) places; /* by the stream's number of the key */
+    uint64_t end_sequence;    /* of the stream, when it was sorted last */
+    struct ns_range times;    /* likewise */
+    struct ns_range selected; /* of those times */
+    struct u64_array covered; /* describes the rows that the segments have */
+};
+
 /* Zeroed is empty. */
 struct series_log {
     struct name_table names;
     ARRAY(struct logged_stream) streams; /* by the number of the name */
     struct fault damage;                 /* if durable records are missing */
     struct shared_log_bookmark end;
-    uint32_t cache_slot; /* 1 + its place in the cache; or 0 */
+    struct logged_rows index; /* of its only stream, for the next snapshot */
+    uint32_t cache_slot;      /* 1 + its place in the cache; or 0 */
 };
 
 /* Reads one stream, or all if it is NULL. Free the log in any case. */
@@ -81,10 +104,12 @@ void series_log_free(struct series_log *log);
 struct series_log_cache {
     struct name_table streams; /* "" stands for all */
     ARRAY(struct series_log) logs;
-    size_t size; /* bytes, roughly */
 };
 
-/* As series_log_read(), but reads only what `cache` lacks. It may be NULL. */
+/*
+ * As series_log_read(), but reads only what `cache` lacks, and drops other logs
+ * from a cache that is too large. It may be NULL.
+ */
 int series_log_take(struct series_log *log, struct series_log_cache *cache,
                     const char *state, const char *stream, struct fault *fault);
 /* Moves the log back to that cache, or frees it. */
@@ -112,22 +137,5 @@ int logged_stream_rows(const struct logged_stream *stream,
 int logged_stream_expand(const struct logged_stream *stream,
                          struct logged_range range, series_row_put *put,
                          void *context, struct fault *fault);
-
-/* ==== Logged rows (logged_rows.c) ========================================= */
-
-/*
- * The logged rows that no segment has, sorted for the cursor. Spec:
- * spec/series.md 3.1. Values stay encoded in the log, which must outlive the
- * rows.
- */
-
-/* Zeroed is empty. */
-struct logged_rows {
-    const struct logged_stream *stream;
-    ARRAY(struct logged_row) rows; /* in the order of a segment */
-    struct key_spans spans;        /* one per key, with the stream's numbers */
-    struct segment_summary summary;
-    uint64_t first_sequence;
-};
 
 #endif

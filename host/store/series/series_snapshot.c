@@ -90,6 +90,8 @@ static int fill_snapshot(struct series_snapshot *snapshot,
         RETURN_IF_ERROR(series_log_take(
             &snapshot->own_log, series_cache_logs(request->cache),
             request->state, request->stream, fault));
+        snapshot->logged = snapshot->own_log.index;
+        snapshot->own_log.index = (struct logged_rows){0};
     }
     if (log->damage.result != QRES_OK) {
         snapshot->is_log_damaged = true;
@@ -147,7 +149,7 @@ void series_snapshot_close(struct series_snapshot *snapshot) {
     free(snapshot->places);
     ARRAY_FREE(&snapshot->damage);
     summary_free(&snapshot->summary);
-    logged_rows_free(&snapshot->logged);
+    snapshot->own_log.index = snapshot->logged;
     segment_list_free(&snapshot->list);
     series_log_return(&snapshot->own_log, series_cache_logs(snapshot->cache));
     *snapshot = (struct series_snapshot){0};

@@ -22,11 +22,14 @@ int key_table_add_rows(struct key_table *table, uint32_t group,
 /* Replaces the content of `out` with the text of a key. */
 int key_table_text(const struct key_table *table, uint32_t key,
                    struct qres_buffer *out);
-/* The number of a tag's pair, or NAME_NONE. */
-uint32_t key_table_pair(const struct key_table *table,
-                        const struct series_tag *tag);
-bool key_table_has_pair(const struct key_table *table, uint32_t key,
-                        uint32_t pair);
+/* Adds the new keys to the inverted index. */
+int key_table_link(struct key_table *table);
+/*
+ * Lists the first span of each key that has the rarest of some tags, in order.
+ * Tags without a value select all keys.
+ */
+int key_table_select(struct key_table *table, const struct series_tag *tags,
+                     size_t tag_count, struct u32_array *spans);
 void key_table_free(struct key_table *table);
 
 static inline uint32_t key_table_start(const struct key_table *table,
@@ -173,11 +176,17 @@ int logged_rows_visit(const struct logged_stream *stream,
                       struct logged_range range,
                       const struct segment_list *stored, logged_row_put *put,
                       void *context, struct fault *fault);
-/* Sorts those rows into a zeroed struct. Free it in any case. */
+/*
+ * Sorts those rows into a zeroed struct, or updates the result of an earlier
+ * call for the same stream. After an error, `rows` is empty.
+ */
 int logged_rows_sort(struct logged_rows *rows,
                      const struct logged_stream *stream,
                      struct logged_range range,
                      const struct segment_list *stored, struct fault *fault);
+/* As key_table_select(), in the order of the keys' texts. */
+int logged_rows_select(struct logged_rows *rows, const struct series_tag *tags,
+                       size_t tag_count, struct u32_array *spans);
 void logged_rows_free(struct logged_rows *rows);
 
 /* ==== Row batch (row_batch.c) ============================================= */
@@ -186,6 +195,9 @@ void logged_rows_free(struct logged_rows *rows);
 int row_batch_put_plain(struct row_batch *batch, struct qres_cell payload);
 
 /* ==== Segment reader (segment_reader.c) =================================== */
+
+/* After segment_reader_keys(): lets its cache keep all that a lookup needs. */
+void segment_reader_expect_lookups(struct segment_reader *reader);
 
 /* The selected fields of one row group at a time. A reader has one at most. */
 struct segment_group {
