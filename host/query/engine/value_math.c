@@ -78,10 +78,17 @@ struct series_value wide_sum_integer(const struct wide_sum *sum) {
 uint64_t cells_total(const struct run_column *column, size_t first, size_t end,
                      struct wide_sum *sum) {
     const uint8_t *marks = column->marks;
-    struct wide_sum total = *sum;
+    struct wide_sum total;
     uint64_t count = 0;
 
     QRES_ASSERT(end - first <= (size_t)1 << 21);
+    if (sum == NULL || column->type > SERIES_UNSIGNED) {
+        for (size_t i = first; i < end; i++) {
+            count += marks[i] != 0;
+        }
+        return count;
+    }
+    total = *sum;
     if (column->type == SERIES_FLOAT) {
         for (size_t i = first; i < end; i++) {
             if (marks[i] != 0) {
@@ -89,7 +96,7 @@ uint64_t cells_total(const struct run_column *column, size_t first, size_t end,
                 count++;
             }
         }
-    } else if (column->type <= SERIES_UNSIGNED) {
+    } else {
         uint64_t bias = column->type == SERIES_INTEGER ? UINT64_C(1) << 63 : 0;
         uint64_t high = 0;
         uint64_t low = 0;
@@ -106,10 +113,6 @@ uint64_t cells_total(const struct run_column *column, size_t first, size_t end,
         high -= count * (bias >> 32);
         wide_sum_add_real(&total, (double)(int64_t)high * 0x1p32);
         wide_sum_add_real(&total, (double)low);
-    } else {
-        for (size_t i = first; i < end; i++) {
-            count += marks[i] != 0;
-        }
     }
     *sum = total;
     return count;

@@ -60,7 +60,7 @@ static inline double wide_sum_real(const struct wide_sum *sum) {
 /* A sum of integers: exact if 64 bits hold it, and otherwise a float. */
 struct series_value wide_sum_integer(const struct wide_sum *sum);
 
-/* Counts the values in some rows of a column, and adds up those of numbers. */
+/* Counts the values in some rows of a column, and adds numbers to any `sum`. */
 uint64_t cells_total(const struct run_column *column, size_t first, size_t end,
                      struct wide_sum *sum);
 /*

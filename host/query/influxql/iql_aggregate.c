@@ -354,7 +354,8 @@ void iql_aggregate_add_cells(const struct iql_input *input, void *state,
     if (id <= FN_MEAN) {
         struct iql_total *total = state;
 
-        total->count += cells_total(column, row, end, &total->sum);
+        total->count +=
+            cells_total(column, row, end, id == FN_COUNT ? NULL : &total->sum);
         return;
     }
     if ((id == FN_MIN || id == FN_MAX) && column->type != SERIES_BOOLEAN) {
