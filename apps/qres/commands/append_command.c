@@ -64,6 +64,7 @@ static int open_file(struct appending *task, const char *path,
         result = input_open(&task->file, path, fault);
     }
     if (result == QRES_OK) {
+        task->job.head.defers_last = true;
         result = append_job_open(&task->job, &task->file, task->prior, fault);
     }
     /* An append that was killed leaves an earlier END; anything else is cut. */
@@ -206,6 +207,7 @@ static int open_new_rows(struct appending *task, const char *path,
         *original = (struct input){.fd = -1};
     }
     if (joins_new_rows(task, path)) {
+        RETURN_IF_ERROR(append_job_read_last(&task->job, fault));
         return joining_follow(&task->joined, options, &task->job, head,
                               &task->in, fault);
     }
@@ -261,7 +263,8 @@ static int restart_job(struct appending *task, struct qres_head_choice head,
     output_close(&task->staged);
     task->staged = (struct output){.fd = -1};
     append_job_close(&task->job);
-    task->job = (struct append_job){.head.choice = head};
+    task->job =
+        (struct append_job){.head = {.choice = head, .defers_last = true}};
     input_seek(&task->file, 0);
     return append_job_open(&task->job, &task->file, task->prior, fault);
 }

@@ -180,13 +180,12 @@ void table_encoding_settle(struct table_encoding *encoding) {
 }
 
 void table_encoding_group(struct table_encoding *encoding,
+                          struct table_restorer *table,
                           struct file_reader *reader,
                           const struct file_chunk *chunk) {
-    struct table_restorer table = {0};
-
     if (encoding->in != NULL && encoding->search != SEARCHED_ENOUGH) {
-        survey_chunk(&encoding->survey, &table, reader, chunk);
-        table_restorer_close(&table);
+        survey_chunk(&encoding->survey, table, reader, chunk);
+        table_restorer_drop_cells(table);
         update_guess(encoding);
         if (encoding->has_head_evidence) {
             encoding->search = SEARCHED_ENOUGH;

@@ -16,6 +16,8 @@
 #include "qres/front.h"
 #include "text_encoding.h"
 
+struct table_restorer;
+
 struct file_chunk;
 struct file_reader;
 
@@ -54,8 +56,9 @@ void table_encoding_string(struct table_encoding *encoding, char *text,
                            size_t room);
 /* Searches row groups until the guess is final, if the input can seek. */
 void table_encoding_settle(struct table_encoding *encoding);
-/* For a caller that reads all row groups of a pipe: adds one to the guess. */
+/* For a caller that reads all row groups: adds one to the guess. */
 void table_encoding_group(struct table_encoding *encoding,
+                          struct table_restorer *table,
                           struct file_reader *reader,
                           const struct file_chunk *chunk);
 void table_encoding_close(struct table_encoding *encoding);

@@ -97,6 +97,10 @@ struct time_search {
 static int search_groups(struct printer *printer, struct time_search *search) {
     size_t count = printer->index.places.count;
 
+    while (count != 0 && printer->index.places.items[count - 1].first_row >=
+                             printer->end_row) {
+        count--;
+    }
     RETURN_IF_ERROR(ARRAY_RESIZE(search->groups, count));
     for (size_t i = 0; i < count; i++) {
         RETURN_IF_ERROR(selection_group_times(printer, i, search->needs_order,
@@ -387,9 +391,17 @@ static bool lacks_zone(const struct qres_file *file,
                        const struct time_span *added) {
     struct time_search first = {.from_ns = -QRES_MOMENT_FAR + 1,
                                 .to_ns = QRES_MOMENT_FAR - 1};
+    struct time_search statistics = first;
+    struct group_times_array groups = {0};
+    bool has_zone;
 
-    return file->printer.source.kind == SOURCE_CSV && added->known != 0 &&
-           !added->first.has_zone && search_times(file, 0, 1, &first) &&
+    statistics.groups = &groups; /* they usually spare the decoding */
+    has_zone = file->printer.source.kind == SOURCE_CSV && added->known != 0 &&
+               !added->first.has_zone &&
+               search_times(file, 0, 1, &statistics) &&
+               groups.items[0].has_zone;
+    ARRAY_FREE(&groups);
+    return has_zone && search_times(file, 0, 1, &first) &&
            first.found.known != 0 && first.found.first.has_zone;
 }
 

@@ -495,6 +495,7 @@ static int select_stage_rows(struct text_merge *text) {
             time_rows_open(&text->counts, &text->groups.table.dialect, &count));
         RETURN_IF_ERROR(time_rows_open(
             &text->row_times, &text->groups.table.dialect, &text->times.key));
+        text->row_times.extrapolates = !text->times.is_given;
     }
     source.may_copy = may_copy_text(text);
     return merge_select_rows(text->merge, &source);

@@ -3,7 +3,7 @@
  *
  * Module: file/library; door: qres-files.h. Reads every chunk; of the pages
  * only those are decoded that tell what a column means, and when it begins and
- * ends.
+ * ends, unless the schema record and the index tell that.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,7 +56,8 @@ struct walk {
     struct file_reader reader;
     enum source_kind kind;
     struct file_meanings meanings;
-    char *types; /* see column_types.c; or NULL */
+    struct schema_record record; /* replaces inference, if it has columns */
+    char *types;                 /* see column_types.c; or NULL */
     struct table_encoding encoding;
     struct table_restorer table; /* of text; only its side data is read */
 };
@@ -183,10 +184,23 @@ static int take_schema(struct walk *walk, struct fault *fault) {
     }
     if (result == QRES_OK) {
         result = table_encoding_schema(&walk->encoding, &walk->reader, fault);
+    }
+    /* An ASCII head can wait for take_group, which saves a pass. */
+    if (result == QRES_OK && walk->encoding.has_head_evidence) {
         table_encoding_settle(&walk->encoding);
     }
     if (result == QRES_OK && walk->kind == SOURCE_CSV) {
         result = table_restorer_schema(&walk->table, &walk->reader, fault);
+    }
+    if (NATIVE_ONLY(result == QRES_OK && walk->kind == SOURCE_CSV &&
+                    walk->known->schema_count == 1 &&
+                    schema_record_read_current(&walk->record, &walk->in,
+                                               walk->table.dialect.columns))) {
+        result = fault_code(fault,
+                            schema_record_meanings(&walk->record, &walk->table,
+                                                   source_is_json(&source),
+                                                   &walk->meanings));
+        walk->meanings.known.is_json |= source_is_json(&source);
     }
     if (result == QRES_OK && walk->known->schema_count == 1 &&
         files_preamble_read(&own->preamble, NULL, &source, &walk->encoding) !=
@@ -274,7 +288,7 @@ static int take_group(struct walk *walk, const struct file_chunk *chunk,
     if (result != QRES_OK || stored == NULL) {
         return result;
     }
-    table_encoding_group(&walk->encoding, &walk->reader, chunk);
+    table_encoding_group(&walk->encoding, &walk->table, &walk->reader, chunk);
     walk->known->group_count++;
     walk->known->row_count += group.view.row_count;
     if (group.view.row_count > walk->known->group_rows) {
@@ -325,14 +339,23 @@ static int take_chunks(struct walk *walk, const struct qres_prior *prior,
             result = column_types_take(&walk->types, walk->meanings.count,
                                        &chunk.view, fault);
         }
-        if (result == QRES_OK) {
+        if (result == QRES_OK && walk->record.columns == NULL) {
             result = file_meanings_take(&walk->meanings, reader, &chunk, fault);
         }
         if (result == QRES_OK) {
             readable = chunk.offset + chunk.view.size;
         }
     } while (result == QRES_OK && chunk.view.type != 0);
-    file_meanings_decide(&walk->meanings);
+    /* Only the full search knows when a program has written such bytes. */
+    if (walk->encoding.survey.legacy != 0 && walk->in.can_seek &&
+        !walk->encoding.has_head_evidence) {
+        walk->encoding.survey = (struct encoding_survey){0};
+        walk->encoding.search = SEARCHED_HEAD;
+        table_encoding_settle(&walk->encoding);
+    }
+    if (walk->record.columns == NULL) {
+        file_meanings_decide(&walk->meanings);
+    }
     if (result == QRES_OK && walk->in.can_seek) {
         result = file_meanings_settle(&walk->meanings, &walk->in, prior, false,
                                       fault);
@@ -359,13 +382,16 @@ static void write_time(const struct time_key *key,
 }
 
 static int check_time_columns(struct walk *walk, struct table_groups *groups,
-                              struct fault *fault) {
+                              bool is_recorded, struct fault *fault) {
     const struct time_columns *times = &walk->own->times;
     int result = QRES_OK;
 
     for (uint32_t i = 0; i < groups->column_count && result == QRES_OK; i++) {
         struct time_columns own;
 
+        if (is_recorded && walk->record.columns[i].time_format[0] != '\0') {
+            continue;
+        }
         result = table_groups_schema(groups, 0, fault);
         if (result == QRES_OK &&
             time_columns_need_format(file_meanings_of(&walk->meanings, i),
@@ -383,11 +409,15 @@ static int check_time_columns(struct walk *walk, struct table_groups *groups,
 static int find_text_times(struct walk *walk, const struct qres_file *file,
                            struct time_span *span, struct fault *fault) {
     struct time_columns *times = &walk->own->times;
+    bool is_recorded =
+        NATIVE_ONLY(schema_record_has_times(&walk->record, &file->time));
     struct table_groups groups;
     int result =
         table_groups_open(&groups, &walk->in, &file->prior.prior, fault);
 
-    if (result == QRES_OK) {
+    if (is_recorded) {
+        *times = walk->record.times;
+    } else if (result == QRES_OK) {
         result = time_columns_find(times, &groups, &file->time, fault);
     }
     if (result == QRES_OK && times->key.count != 0) {
@@ -400,7 +430,7 @@ static int find_text_times(struct walk *walk, const struct qres_file *file,
                             &walk->meanings, NULL);
     }
     if (result == QRES_OK && groups.index.places.count != 0) {
-        result = check_time_columns(walk, &groups, fault);
+        result = check_time_columns(walk, &groups, is_recorded, fault);
     }
     if (NATIVE_ONLY(
             result == QRES_OK && file->time.columns == NULL &&
@@ -590,6 +620,7 @@ static void read_details(const struct qres_file *file,
     table_restorer_close(&walk.table);
     file_reader_close(&walk.reader);
     file_meanings_close(&walk.meanings);
+    schema_record_close(&walk.record);
     free(walk.types);
 }
 

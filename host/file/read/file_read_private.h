@@ -194,13 +194,6 @@ bool time_span_place(struct time_span *span, const struct time_key *key,
                      const struct qres_shape *shape,
                      const struct group_place *place);
 
-/* ==== Schema record (schema_record.c) ===================================== */
-
-/* Fills in zeroed meanings. Returns 0 or QRES_E_MEMORY. */
-int schema_record_meanings(const struct schema_record *record,
-                           const struct table_restorer *table, bool is_json,
-                           struct file_meanings *meanings);
-
 /* ==== Row selection (printer.c) =========================================== */
 
 /* ---- its state ---------------------------------------------------------- */

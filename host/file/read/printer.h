@@ -251,8 +251,8 @@ int selection_times(struct printer *printer, struct fault *fault);
 int selection_check_range(const struct printer *printer, struct fault *fault);
 int selection_rows_by_time(struct printer *printer);
 /*
- * Reads all selected rows, and counts those with a time in span->known. A text
- * table requires a time range.
+ * Extends `span` by the selected rows. A text table requires a time range, and
+ * without one all rows must be selected.
  */
 int selection_time_span(struct printer *printer, struct time_span *span);
 

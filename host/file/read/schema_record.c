@@ -13,6 +13,7 @@
 #include "native_only.h"
 #include "number_text.h"
 #include "schema_record.h"
+#include "wall_clock.h"
 
 #define RECORD_TAG      "schema\n"
 #define RECORD_TAG_SIZE (sizeof RECORD_TAG - 1)
@@ -479,6 +480,33 @@ int schema_record_read(struct schema_record *record, const struct input *in,
     }
     free(bytes);
     return result;
+}
+
+/* Whether an earlier release has recorded two-digit years in the future. */
+static bool lacks_century(const struct schema_record *record) {
+    const struct time_key *key = &record->times.key;
+    const struct time_span *span = &record->columns[key->columns[0]].span;
+
+    return NATIVE_ONLY(qres_moment_find(key->format, "y") != NULL) &&
+           (!record->has_counts ||
+            span->last.clock_ns / 1000000000 > wall_clock_s());
+}
+
+bool schema_record_has_times(const struct schema_record *record,
+                             const struct time_choice *choice) {
+    return record->columns != NULL && !record->ignores_key &&
+           choice->columns == NULL && choice->format == NULL &&
+           !time_columns_are_ambiguous(&record->times) &&
+           !lacks_century(record);
+}
+
+bool schema_record_read_current(struct schema_record *record,
+                                const struct input *in, uint32_t column_count) {
+    if (schema_record_read(record, in, column_count) == QRES_OK &&
+        (record->revision != SCHEMA_RECORD_REVISION || !record->has_counts)) {
+        schema_record_close(record);
+    }
+    return record->columns != NULL;
 }
 
 /*

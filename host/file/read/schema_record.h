@@ -13,6 +13,9 @@
 #include "meaning.h"
 #include "time_columns.h"
 
+struct file_meanings;
+struct table_restorer;
+
 /* Bytes of text from which a new file gets a record. */
 #define SCHEMA_RECORD_TEXT_MIN ((uint64_t)4 << 20)
 /* So does one from this much text, in all and per column. */
@@ -71,6 +74,18 @@ int schema_record_pack(struct schema_record *record, struct qres_buffer *out);
  */
 int schema_record_read(struct schema_record *record, const struct input *in,
                        uint32_t column_count);
+
+/* The same, but only for a record with the counts of this revision. */
+bool schema_record_read_current(struct schema_record *record,
+                                const struct input *in, uint32_t column_count);
+
+/* Whether there are recorded times, and the user does not override them. */
+bool schema_record_has_times(const struct schema_record *record,
+                             const struct time_choice *choice);
+/* Fills in zeroed meanings. Returns 0 or QRES_E_MEMORY. */
+int schema_record_meanings(const struct schema_record *record,
+                           const struct table_restorer *table, bool is_json,
+                           struct file_meanings *meanings);
 
 /*
  * Compares the record of a file, if it has one, with inference on all rows.

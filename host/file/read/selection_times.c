@@ -15,7 +15,6 @@
 #include "native_only.h"
 #include "printer.h"
 #include "table_batch.h"
-#include "wall_clock.h"
 
 #define DAY_NS INT64_C(86400000000000)
 
@@ -122,23 +121,8 @@ static bool has_types(const struct print_job *job) {
     return job->format == NULL;
 }
 
-/* Whether an earlier release has recorded two-digit years in the future. */
-static bool lacks_century(const struct schema_record *record) {
-    const struct time_key *key = &record->times.key;
-    const struct time_span *span = &record->columns[key->columns[0]].span;
-
-    return NATIVE_ONLY(qres_moment_find(key->format, "y") != NULL) &&
-           (!record->has_counts ||
-            span->last.clock_ns / 1000000000 > wall_clock_s());
-}
-
 bool selection_has_recorded_times(const struct printer *printer) {
-    const struct time_choice *choice = &printer->job->time;
-
-    return printer->record.columns != NULL && !printer->record.ignores_key &&
-           choice->columns == NULL && choice->format == NULL &&
-           !time_columns_are_ambiguous(&printer->record.times) &&
-           !lacks_century(&printer->record);
+    return schema_record_has_times(&printer->record, &printer->job->time);
 }
 
 static void take_recorded_times(struct printer *printer,
@@ -198,6 +182,8 @@ static int add_filter(struct printer *printer, const struct time_key *key,
 
     printer->has_filter = true;
     RETURN_IF_ERROR(open_key_reader(printer, &filter->rows, key));
+    /* Only a user's format may read the digits in any order. */
+    filter->rows.extrapolates = !printer->times.is_given;
     RETURN_IF_ERROR(selection_parse_bound("--from", printer->job->from,
                                           key->format, &filter->from, fault));
     return selection_parse_bound("--to", printer->job->to, key->format,
@@ -438,7 +424,37 @@ int selection_rows_by_time(struct printer *printer) {
     return QRES_OK;
 }
 
+/* False if the statistics of some row group do not tell its range. */
+static bool read_indexed_span(struct printer *printer, struct time_span *span) {
+    const struct typed_times *times = &printer->typed_times;
+    struct group_index index = {0};
+    struct fault ignored = {0};
+    bool is_known =
+        times->is_timestamp &&
+        group_index_read(&index, printer->job->in, times->key.columns[0],
+                         &ignored) == QRES_OK &&
+        index.is_complete;
+
+    for (size_t i = 0; is_known && i < index.places.count; i++) {
+        const struct group_place *place = &index.places.items[i];
+        struct qres_moment range[2];
+
+        is_known = printer_adopt(printer, place, &ignored) == QRES_OK &&
+                   typed_times_range(times, &printer->typed, place, range) &&
+                   !qres_moment_is_far(&range[0]) &&
+                   !qres_moment_is_far(&range[1]);
+        for (unsigned k = 0; is_known && k < 2; k++) {
+            time_span_include(span, &range[k]);
+        }
+    }
+    group_index_free(&index);
+    return is_known;
+}
+
 int selection_time_span(struct printer *printer, struct time_span *span) {
+    if (NATIVE_ONLY(!printer->has_filter && read_indexed_span(printer, span))) {
+        return QRES_OK;
+    }
     for (bool more = printer->times.key.count != 0; more;) {
         RETURN_IF_ERROR(printer_next(printer, &more, printer->fault));
         if (printer->group_rows != 0 &&

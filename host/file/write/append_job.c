@@ -11,19 +11,20 @@
 #include "append_job.h"
 #include "compress_job.h"
 #include "fault.h"
+#include "native_only.h"
 #include "text_encoding.h"
 #include "input_survey.h"
 
 /* ---- the encoding of new rows ------------------------------------------- */
 
-/* Finds job->stored from the schema and the last rows, which are read. */
-static int append_encoding_open(struct append_job *job, struct fault *fault) {
+/* Completes job->stored and job->tail with the last rows. */
+static void adopt_last_rows(struct append_job *job) {
     struct table_encoding *stored = &job->stored;
     struct qres_cell last = {job->head.last.data, job->head.last.size};
-    int result = table_encoding_schema(stored, &job->reader, fault);
 
-    if (result == QRES_OK && stored->search != SEARCHED_ENOUGH &&
-        !stored->has_head_evidence && last.size != 0) {
+    job->tail.last_text = last;
+    if (stored->search != SEARCHED_ENOUGH && !stored->has_head_evidence &&
+        last.size != 0) {
         size_t partial = text_field_size(last); /* the start may be cut off */
 
         encoding_survey_add(
@@ -31,7 +32,6 @@ static int append_encoding_open(struct append_job *job, struct fault *fault) {
             (struct qres_cell){last.text + partial, last.size - partial});
         stored->converter.encoding = encoding_guess(&stored->survey);
     }
-    return result;
 }
 
 /* Whether the table is ASCII, as far as it was searched. */
@@ -229,8 +229,14 @@ int append_job_open(struct append_job *job, struct input *file,
         result = look_at_end(job, file, prior, fault);
     }
     if (result == QRES_OK) {
-        result = append_encoding_open(job, fault);
+        result = table_encoding_schema(&job->stored, &job->reader, fault);
     }
+    if (result == QRES_OK) {
+        adopt_last_rows(job);
+    }
+    job->head.defers_last &=
+        job->tail.source.kind == SOURCE_CSV && job->index.places.count != 0;
+    job->prior = prior;
     job->tail.file = file;
     job->tail.index = &job->index;
     job->tail.schema = &job->reader.schema;
@@ -238,9 +244,27 @@ int append_job_open(struct append_job *job, struct input *file,
     job->tail.index_offset = job->index.index_offset;
     job->tail.version = job->reader.schema.version + 1;
     job->tail.rows = job->index.rows;
-    job->tail.last_text =
-        (struct qres_cell){job->head.last.data, job->head.last.size};
     return result;
+}
+
+int append_job_read_last(struct append_job *job, struct fault *fault) {
+    const struct group_place *last;
+    struct input in = *job->tail.file;
+    struct source_format source;
+    struct file_reader reader; /* the job's keeps the last schema */
+
+    if (!job->head.defers_last) {
+        return QRES_OK;
+    }
+    job->head.defers_last = false;
+    last = &job->index.places.items[job->index.places.count - 1];
+    if (file_reader_start(&reader, &in, job->prior, last->group.schema_offset,
+                          &source, fault) == QRES_OK &&
+        table_head_last(&job->head, &reader, last, fault) == QRES_OK) {
+        adopt_last_rows(job);
+    }
+    file_reader_close(&reader);
+    return fault->result;
 }
 
 /* ---- the new rows ------------------------------------------------------- */
@@ -316,6 +340,23 @@ int append_job_continue(struct append_job *job, struct pack_job *next,
     return append_check_level(job->format, next->level, fault);
 }
 
+/* Whether the input depends on neither the last rows nor their encoding. */
+static bool is_plain_sequel(const struct append_job *job,
+                            struct qres_cell text) {
+    const struct source_format *source = &job->tail.source;
+    struct qres_dialect dialect = {0};
+    bool is_plain =
+        source->rewrite == NULL && text.size < PACK_DETECT_SIZE &&
+        text_ascii_size(text) == text.size && !job->input.text.is_given &&
+        job->input.text.kind == ENCODING_UTF8 &&
+        qres_dialect_unpack(&dialect, source->detail, source->detail_size) ==
+            QRES_OK &&
+        qres_dialect_is_repeated(&dialect, text);
+
+    qres_dialect_free(&dialect);
+    return is_plain;
+}
+
 /* `first` [PACK_DETECT_SIZE] receives the start of the input. */
 static int append_input(struct append_job *job, struct pack_job *next,
                         const struct input_choice *choice, uint8_t *first,
@@ -334,6 +375,10 @@ static int append_input(struct append_job *job, struct pack_job *next,
         wants_text && !job->is_logged ? &job->input.text : NULL, fault));
     next->before = first;
     next->before_size = start.size;
+    if (NATIVE_ONLY(job->head.defers_last) &&
+        !is_plain_sequel(job, (struct qres_cell){first, start.size})) {
+        RETURN_IF_ERROR(append_job_read_last(job, fault));
+    }
     if (is_typed && survey.imported != NULL && choice->type == 0 &&
         !job->is_logged) {
         next->imported = survey.imported;

@@ -32,6 +32,7 @@ struct append_job {
     struct group_index index; /* may be that of an earlier append to the file */
     struct file_reader reader; /* its schema is the last one */
     struct tail tail;
+    const struct qres_prior *prior;
     struct table_encoding stored; /* of the existing text */
     struct input_encoding input;  /* of the new text; `text` is the caller's */
     uint16_t format; /* that the file tells: nothing newer may follow */
@@ -58,6 +59,12 @@ int append_lock_take(int *lock, const char *path, bool waits,
  */
 int append_job_open(struct append_job *job, struct input *file,
                     const struct qres_prior *prior, struct fault *fault);
+/*
+ * The last rows cost a row group to decode, and most input does not need them.
+ * If the caller sets head.defers_last before opening, they are read only here
+ * or by append_job_pack.
+ */
+int append_job_read_last(struct append_job *job, struct fault *fault);
 /* Sets the fields of `next` that follow from the file. */
 int append_job_continue(struct append_job *job, struct pack_job *next,
                         struct fault *fault);

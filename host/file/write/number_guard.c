@@ -14,7 +14,7 @@
 #include "number_text.h"
 #include "packer.h"
 
-/* The end of the file is sampled until either limit is reached. */
+/* Without a schema record, the last rows are sampled up to either limit. */
 #define SAMPLE_ROWS   4096
 #define SAMPLE_GROUPS 32
 
@@ -36,6 +36,31 @@ static int sample_group(struct qres_meanings *meanings,
     return result == QRES_E_MEMORY ? result : QRES_OK;
 }
 
+/* The record has counted all rows. Only pin_dialect still needs some texts. */
+static bool take_recorded_counts(struct qres_meanings *meanings,
+                                 struct table_groups *groups) {
+    struct fault ignored = {0};
+    struct schema_record record;
+
+    if (table_groups_schema(groups, 0, &ignored) != QRES_OK ||
+        !schema_record_read_current(&record, &groups->in,
+                                    groups->column_count)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < groups->column_count; i++) {
+        struct qres_meaning_counts *counts = &meanings->counts[i];
+
+        *counts = record.columns[i].counts;
+        counts->is_json = meanings->is_json;
+        counts->name = qres_dialect_column(meanings->dialect, i);
+        meanings->wanted[i] =
+            groups->table.group.column[i].shape.type == QRES_TYPE_BYTES;
+    }
+    schema_record_close(&record);
+    (void)table_groups_read(groups, 0, meanings->wanted, &ignored);
+    return true;
+}
+
 static int sample_groups(struct qres_meanings *meanings,
                          struct table_groups *groups) {
     size_t count = groups->column_count == meanings->dialect->columns
@@ -44,6 +69,9 @@ static int sample_groups(struct qres_meanings *meanings,
     uint64_t rows = 0;
     int result = QRES_OK;
 
+    if (count != 0 && take_recorded_counts(meanings, groups)) {
+        count = 0;
+    }
     for (size_t i = 0; i < count && result == QRES_OK; i++) {
         if (i + 1 == count || (i < SAMPLE_GROUPS && rows < SAMPLE_ROWS)) {
             rows += groups->index.places.items[count - 1 - i].group.row_count;

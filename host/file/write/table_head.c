@@ -323,6 +323,7 @@ static int keep_last(void *context, const uint8_t *text, size_t size) {
 
 int table_head_last(struct table_head *head, struct file_reader *reader,
                     const struct group_place *last, struct fault *fault) {
+    static const bool no_columns[QRES_COLUMNS_MAX];
     struct table_restorer table = {0};
     struct qres_table_decoder *decoder = NULL;
     struct file_chunk chunk;
@@ -332,15 +333,20 @@ int table_head_last(struct table_head *head, struct file_reader *reader,
         file_reader_seek(reader, last->group.offset);
         result = file_reader_next(reader, &chunk, fault);
     }
-    if (result == QRES_OK) {
+    if (result == QRES_OK && head->defers_last) {
+        result =
+            table_restorer_group(&table, reader, &chunk, no_columns, fault);
+        head->defers_last = table.group.odd.size == 0; /* all rows are ended */
+    }
+    if (result == QRES_OK && !head->defers_last) {
         result = table_restorer_group(&table, reader, &chunk, NULL, fault);
     }
-    if (result == QRES_OK) {
+    if (result == QRES_OK && !head->defers_last) {
         table.dialect.head.size = 0; /* rows only */
         result = qres_table_decoder_open(&decoder, &table.dialect, keep_last,
                                          &head->last);
     }
-    if (result == QRES_OK) {
+    if (decoder != NULL) {
         result = table_restorer_write(&table, decoder, &chunk, fault);
     }
     qres_table_decoder_close(decoder);

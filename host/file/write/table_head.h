@@ -25,6 +25,7 @@ struct table_head {
     struct qres_dialect dialect;
     struct qres_table_start start;  /* for struct pack_job */
     struct qres_buffer last;        /* append: the end of the file's text */
+    bool defers_last;               /* append: see append_job_read_last */
     struct qres_append_head follow; /* append: the head of the new text */
     struct qres_rewrite rewrite;    /* for struct pack_job */
     struct qres_buffer first;       /* bytes of the input, rewritten */

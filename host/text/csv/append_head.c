@@ -603,6 +603,17 @@ static uint8_t find_other_separator(const struct qres_dialect *dialect,
     return 0;
 }
 
+bool qres_dialect_is_repeated(const struct qres_dialect *dialect,
+                              struct qres_cell text) {
+    struct qres_cell head = head_of(dialect, 0);
+
+    return dialect->header && head.size < text.size &&
+           head.text[head.size - 1] == '\n' &&
+           memcmp(head.text, text.text, head.size) == 0 &&
+           qres_line_marker_size(qres_line_at(text, head.size)) == 0 &&
+           count_columns(dialect, text, head.size) == dialect->columns;
+}
+
 int qres_dialect_append(const struct qres_dialect *dialect,
                         const struct qres_head_choice *choice,
                         struct qres_cell last, struct qres_cell text,

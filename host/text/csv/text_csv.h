@@ -143,6 +143,9 @@ QRES_MUST_CHECK int qres_dialect_append(const struct qres_dialect *dialect,
                                         struct qres_cell last,
                                         struct qres_cell text,
                                         struct qres_append_head *follow);
+/* Whether rows follow the table's own head, so that `last` adds nothing. */
+bool qres_dialect_is_repeated(const struct qres_dialect *dialect,
+                              struct qres_cell text);
 
 /*
  * The first line of the preamble of `own` that may be a row of the table, from
