@@ -700,6 +700,16 @@ def copied_row_groups_give_the_same_table(root):
     assert copies > 18 // STRIDE, copies
 
 
+def late_rows_are_sorted_into_full_row_groups(root):
+    lines = [f"{1_750_000_000 + i // 2},{i}\n" for i in range(2 * 65536 + 9)]
+    for late in [lines[-3], lines[-8]], ["1750040000,7\n"], [lines[5]]:
+        store(root, "a", "time,v\n" + "".join(lines + late))
+        merge(root, "a.qres --sort --unique")
+        unique = sorted(dict.fromkeys(lines + late), key=lambda line: line[:10])
+        assert text(root) == "time,v\n" + "".join(unique), late
+        qres(root, "verify a.qres")
+
+
 def store_plant(root):
     for site in "ns":
         for day in (0, 1):
@@ -928,6 +938,7 @@ CASES = (
     a_replaced_row_needs_a_successor,
     new_rows_do_not_override_each_other,
     copied_row_groups_give_the_same_table,
+    late_rows_are_sorted_into_full_row_groups,
     a_key_of_the_path_is_not_stored,
     a_directory_changes_only_the_affected_files,
     calendar_keys_are_checked_against_the_rows,

@@ -397,7 +397,7 @@ def run_job(job: Job, scratch: str) -> Converted:
         if job.output_format == "qres":
             return Converted(write_table(stream, job.target, job.level, job.replace,
                                          job.threads), len(stream.schema))
-        write_table(stream, staged, "fast", False, job.threads, is_staged=True)
+        write_table(stream, staged, "quick", False, job.threads, is_staged=True)
     return export_file(job, open_file(job, staged, {}), None)
 
 

@@ -14,9 +14,13 @@ static const struct group_place *find_first_place(const struct merge_job *merge,
 }
 
 static bool is_worth_copying(const struct merge_job *merge, size_t index) {
-    return find_first_place(merge, index)->group.row_count *
-               merge->first->info.field_count >=
-           COPIED_CELLS_MIN;
+    uint32_t row_count = find_first_place(merge, index)->group.row_count;
+
+    /* A sort that removes only duplicates also repacks the file. */
+    if (merge->request.plan.sorts != 0 && !merge_removes_rows(merge)) {
+        return row_count >= QRES_ROWS_DEFAULT_AT(QRES_LEVEL_ARCHIVE);
+    }
+    return row_count * merge->first->info.field_count >= COPIED_CELLS_MIN;
 }
 
 bool merge_may_copy(const struct merge_job *merge) {
@@ -30,8 +34,7 @@ bool merge_may_copy(const struct merge_job *merge) {
         has_large_group |= is_worth_copying(merge, i);
     }
     return has_large_group && !request->encodes_all &&
-           (is_unique ? !merge_needs_times(merge)
-                      : merge_removes_rows(merge)) &&
+           is_unique != merge_removes_rows(merge) &&
            request->plan.level == NULL && request->group_rows == 0 &&
            merge->keys.count == 0 && !merge->first->is_converted &&
            !first->reader.has_prior && !merge_share_of(merge)->is_probe &&

@@ -94,7 +94,8 @@ static int keep_converted(struct merge_job *merge, struct merge_input *input,
     struct input text;
     struct compress_job job = {.pack = {.in = &text,
                                         .out = &packed,
-                                        .level = QRES_LEVEL_FAST,
+                                        .level = QRES_LEVEL_QUICK,
+                                        .format = QRES_FORMAT_NEWEST,
                                         .kept = &kept,
                                         .kept_bounds = bounds}};
     const struct input_choice choice = {

@@ -117,7 +117,6 @@ static int append_to_stage(struct merge_stage *stage, struct merge_job *merge,
     struct pack_job next = {.in = &step->text,
                             .out = &stage->scratch,
                             .progress = merge->pack.progress,
-                            .level = QRES_LEVEL_FAST,
                             .checks_numbers = true,
                             .record_min = PACK_NO_RECORD};
     struct fault *fault = &merge->fault;
@@ -127,6 +126,8 @@ static int append_to_stage(struct merge_stage *stage, struct merge_job *merge,
     RETURN_IF_ERROR(open_appended_text(step, merge, index));
     RETURN_IF_ERROR(append_job_open(&step->job, &stage->table,
                                     &merge->first->prior.prior, fault));
+    next.level = step->job.format >= QRES_FORMAT_QUICK ? QRES_LEVEL_QUICK
+                                                       : QRES_LEVEL_FAST;
     RETURN_IF_ERROR(append_job_pack(&step->job, &next, 0, 0, &counts, fault));
     if (step->job.head.json.new_key_count != 0) {
         return QRES_E_DATA;
