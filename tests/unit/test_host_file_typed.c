@@ -98,14 +98,16 @@ static void draw_column(struct batch_column *column, size_t rows,
     }
 }
 
+/* With `piece_max`, syncs are rare enough for pushes to share a line. */
 static void push_in_pieces(struct qres_appender *appender,
                            const struct qres_field *fields,
-                           struct batch_columns *all, size_t rows,
+                           struct batch_columns *all, size_t piece_max,
                            uint64_t *seed, bool syncs) {
     struct batch_columns piece = {0};
+    size_t rows = batch_column_rows(all->of);
 
     for (size_t first = 0, count; first < rows; first += count) {
-        count = 1 + (size_t)(random_u64(seed) % rows);
+        count = 1 + (size_t)(random_u64(seed) % (piece_max ? piece_max : rows));
         count = count < rows - first ? count : rows - first;
         must(batch_columns_reset(&piece, fields, KIND_COUNT));
         for (uint32_t i = 0; i < KIND_COUNT; i++) {
@@ -114,7 +116,10 @@ static void push_in_pieces(struct qres_appender *appender,
         }
         must(batch_columns_lend(&piece, count));
         must(qres_appender_push(appender, piece.cells, count, &error));
-        must(syncs ? qres_appender_sync(appender, &error) : QRES_OK);
+        if (syncs && (piece_max == 0 || first + count == rows ||
+                      random_u64(seed) % 50 == 0)) {
+            must(qres_appender_sync(appender, &error));
+        }
     }
     batch_columns_free(&piece);
 }
@@ -158,16 +163,19 @@ static const struct random_case {
     const char *level;
     uint64_t mode;
     size_t rows;
+    size_t piece_max; /* rows of a push; 0: any number */
 } random_cases[] = {
-    {"no_rows", NULL, QRES_NEW, 0},
-    {"one_row", NULL, QRES_NEW, 1},
-    {"few_rows_at_level_best", "best", QRES_NEW, 300},
-    {"one_row_short_of_a_group", "fast", QRES_NEW, 16383},
-    {"one_group", "edge", QRES_NEW, 16384},
-    {"one_row_past_a_group", "fast", QRES_REPLACE, 16385},
-    {"two_groups_at_level_archive", NULL, QRES_NEW, 65537 / THINNED},
-    {"rows_in_the_write_ahead_log", NULL, QRES_APPEND, 500},
-    {"groups_that_grow_a_file", "fast", QRES_APPEND, 40000},
+    {"no_rows", NULL, QRES_NEW, 0, 0},
+    {"one_row", NULL, QRES_NEW, 1, 0},
+    {"few_rows_at_level_best", "best", QRES_NEW, 300, 0},
+    {"one_row_short_of_a_group", "fast", QRES_NEW, 16383, 0},
+    {"one_group", "edge", QRES_NEW, 16384, 0},
+    {"one_row_past_a_group", "fast", QRES_REPLACE, 16385, 0},
+    {"two_groups_at_level_archive", NULL, QRES_NEW, 65537 / THINNED, 0},
+    {"rows_in_the_write_ahead_log", NULL, QRES_APPEND, 500, 0},
+    {"groups_that_grow_a_file", "fast", QRES_APPEND, 40000, 0},
+    {"single_rows", "fast", QRES_APPEND, 400, 1},
+    {"short_and_longer_pushes", "fast", QRES_APPEND, 5000, 66},
 };
 
 static void random_table_round_trips(void **state) {
@@ -197,7 +205,7 @@ static void random_table_round_trips(void **state) {
     must(batch_columns_lend(&all, row->rows));
     must(qres_appender_open(&appender, path, &plan, NULL, &error));
     must(qres_appender_logical(appender, types, &error));
-    push_in_pieces(appender, fields, &all, row->rows, &seed,
+    push_in_pieces(appender, fields, &all, row->piece_max, &seed,
                    row->mode == QRES_APPEND);
     if (row->mode == QRES_APPEND) {
         expect_columns(path, &all, 0, row->rows);
@@ -437,6 +445,31 @@ static void pushes_convert_units_and_widen(void **state) {
     (void)remove_path(state);
 }
 
+static void single_pushes_share_a_line(void **state) {
+    static const struct qres_field field = {.name = "n", .kind = QRES_I64};
+    struct qres_appender *appender;
+    struct qres_buffer log = {0};
+    char name[sizeof path + 8];
+    size_t line_count = 0;
+
+    (void)make_path(state);
+    appender = open_as(QRES_APPEND, &field, 1);
+    for (int64_t i = 0; i <= 100; i++) {
+        must(qres_appender_push(appender, &(struct qres_cells){.values = &i}, 1,
+                                &error));
+        must(i % 100 == 0 ? qres_appender_sync(appender, &error) : QRES_OK);
+    }
+    (void)snprintf(name, sizeof name, "%s-tail", path);
+    read_whole(name, &log);
+    for (size_t i = 0; i < log.size; i++) {
+        line_count += log.data[i] == '\n';
+    }
+    assert_in_range(line_count, 3, 9);
+    qres_buffer_free(&log);
+    finish(appender);
+    (void)remove_path(state);
+}
+
 /* ---- other files -------------------------------------------------------- */
 
 static void units_row_is_not_copied_as_data(void **state) {
@@ -659,6 +692,7 @@ int main(void) {
     ROWS_TEST(&rows, finer_decimals_rewrite_the_table);
     ROWS_TABLE(&rows, append_widens_or_fails, widening_cases);
     ROWS_TEST(&rows, pushes_convert_units_and_widen);
+    ROWS_TEST(&rows, single_pushes_share_a_line);
     ROWS_TEST(&rows, units_row_is_not_copied_as_data);
     ROWS_TEST(&rows, strings_of_one_format_are_numbers);
     ROWS_TEST(&rows, numbers_inside_strings_are_series);

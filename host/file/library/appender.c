@@ -145,12 +145,14 @@ static int convert_pushed(const struct qres_appender *appender,
 
 int appender_fold(struct qres_appender *appender, bool all,
                   struct fault *fault) {
-    struct row_text rows = waiting(appender, appender->text.size);
+    struct row_text rows;
     bool appends = appender->mode == QRES_APPEND;
     uint8_t *converted = NULL;
     size_t size;
     int result;
 
+    RETURN_IF_ERROR(appender_log_gathered(appender, fault));
+    rows = waiting(appender, appender->text.size);
     size = rows.size = all ? rows.size : rows_end(rows.bytes, rows.size);
     if (size == 0) {
         return QRES_OK;
@@ -562,6 +564,9 @@ int qres_appender_sync(struct qres_appender *appender,
                      : TELLING_ROWS;
     }
     if (result == QRES_OK) {
+        result = appender_log_gathered(appender, &fault);
+    }
+    if (result == QRES_OK) {
         result = appender->rows >= enough
                      ? appender_fold(appender, false, &fault)
                      : check_fit(appender, &fault);
@@ -689,6 +694,7 @@ void qres_appender_close(struct qres_appender *appender) {
     qres_threads_close(appender->threads);
     appender_layout_free(&appender->layout);
     batch_columns_free(&appender->converted);
+    batch_columns_free(&appender->gathered.columns);
     batch_schema_free(&appender->table);
     batch_schema_free(&appender->plan);
     qres_buffer_free(&appender->text);

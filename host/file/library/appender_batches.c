@@ -11,6 +11,10 @@
 #include "file_wal.h"
 #include "typed_table.h"
 
+/* A line for each push of few rows would cost more than their values. */
+#define GATHERED_PUSH_ROWS_MAX 64
+#define GATHERED_SIZE_MAX      65536
+
 /* ---- the target --------------------------------------------------------- */
 
 static int read_target(struct qres_appender *appender, struct input *in,
@@ -134,16 +138,75 @@ static int begin_table(struct qres_appender *appender,
                              : result;
 }
 
+static bool table_matches_plan(const struct qres_appender *appender) {
+    const struct batch_schema *plan = &appender->plan;
+    const struct batch_schema *table = &appender->table;
+    bool matches = plan->count == table->count;
+
+    for (uint32_t i = 0; i < plan->count && matches; i++) {
+        const struct batch_type from = batch_schema_type(plan, i);
+        const struct batch_type to = batch_schema_type(table, i);
+
+        matches = strcmp(plan->fields[i].name, table->fields[i].name) == 0 &&
+                  batch_type_fits(&from, &to);
+    }
+    return matches;
+}
+
+/* After an error, the columns have surplus rows and accept no more. */
+static int gather_batch(struct qres_appender *appender,
+                        const struct qres_batch *batch) {
+    struct gathered_rows *gathered = &appender->gathered;
+    size_t size = 0;
+
+    gathered->is_full = true;
+    if (gathered->count == 0) {
+        RETURN_IF_ERROR(batch_columns_reset(
+            &gathered->columns, appender->plan.fields, appender->plan.count));
+    }
+    for (uint32_t i = 0; i < appender->plan.count; i++) {
+        struct batch_column *column = &gathered->columns.of[i];
+
+        RETURN_IF_ERROR(batch_column_append(column, &batch->cells[i], 0,
+                                            (size_t)batch->row_count));
+        size += column->values.size + column->marks.size;
+    }
+    gathered->is_full = size >= GATHERED_SIZE_MAX;
+    gathered->count += (size_t)batch->row_count;
+    appender->rows += batch->row_count;
+    return QRES_OK;
+}
+
+int appender_log_gathered(struct qres_appender *appender, struct fault *fault) {
+    struct gathered_rows *gathered = &appender->gathered;
+    const struct qres_batch batch = {gathered->columns.cells, gathered->count,
+                                     0};
+    size_t before = appender->text.size;
+
+    if (gathered->count != 0 &&
+        (batch_columns_lend(&gathered->columns, gathered->count) != QRES_OK ||
+         wal_batches_put_rows(&appender->table, &batch, &appender->text) !=
+             QRES_OK)) {
+        appender->text.size = before;
+        return fault_code(fault, QRES_E_MEMORY);
+    }
+    gathered->count = 0;
+    gathered->is_full = false;
+    return QRES_OK;
+}
+
 static int log_batch(struct qres_appender *appender,
                      const struct batch_schema *given,
                      const struct qres_batch *batch, struct fault *fault) {
     struct qres_buffer *lines = &appender->text;
     struct qres_batch converted = *batch;
     size_t before;
-    int result = appender->found == TARGET_NONE && lines->size == 0
-                     ? begin_table(appender, given, fault)
-                     : QRES_OK;
+    int result = appender_log_gathered(appender, fault);
 
+    if (result == QRES_OK && appender->found == TARGET_NONE &&
+        lines->size == 0) {
+        result = begin_table(appender, given, fault);
+    }
     if (result == QRES_OK) {
         result = fit_batch(appender, given, batch, fault);
     }
@@ -152,6 +215,8 @@ static int log_batch(struct qres_appender *appender,
         appender->kind = ROWS_TYPED;
         appender->head_lines = 0;
         appender->is_pushed = false;
+        appender->gathered.is_allowed =
+            given == &appender->plan && table_matches_plan(appender);
         result = wal_batches_put_schema(&appender->table,
                                         appender->found == TARGET_NONE, lines);
     }
@@ -205,6 +270,15 @@ int appender_finish_direct(struct qres_appender *appender,
     return result;
 }
 
+/* The table keeps its types for as long as lines wait. */
+static bool can_gather(const struct qres_appender *appender,
+                       const struct batch_schema *given,
+                       const struct qres_batch *batch) {
+    return given == &appender->plan && appender->text.size != 0 &&
+           appender->gathered.is_allowed && !appender->gathered.is_full &&
+           batch->row_count <= GATHERED_PUSH_ROWS_MAX;
+}
+
 int appender_put_batch(struct qres_appender *appender,
                        const struct batch_schema *given,
                        const struct qres_batch *batch, bool is_check,
@@ -215,6 +289,9 @@ int appender_put_batch(struct qres_appender *appender,
 
     QRES_ASSERT(appender->found != TARGET_OTHER);
     RETURN_IF_ERROR(result);
+    if (!is_check && can_gather(appender, given, batch)) {
+        return fault_code(fault, gather_batch(appender, batch));
+    }
     if (!appender_is_direct(appender)) {
         return (is_check ? fit_batch : log_batch)(appender, given, batch,
                                                   fault);

@@ -97,6 +97,14 @@ struct text_layout {
 };
 #define LAYOUT_ABSENT UINT32_MAX
 
+/* Short pushes that will be one line after those in the appender's text. */
+struct gathered_rows {
+    struct batch_columns columns;
+    size_t count;
+    bool is_allowed; /* the table stores the plan's values as they are */
+    bool is_full;
+};
+
 enum appender_target { TARGET_NONE, TARGET_TYPED, TARGET_OTHER };
 
 struct qres_appender {
@@ -118,6 +126,7 @@ struct qres_appender {
     enum appender_target found; /* see appender_find_target */
     struct batch_schema table;  /* of the batches that wait */
     struct batch_columns converted;
+    struct gathered_rows gathered;
     struct text_layout layout;
     struct output out;       /* of NEW and REPLACE: the target */
     struct row_tail tail;    /* of APPEND */
@@ -176,6 +185,8 @@ int appender_put_batch(struct qres_appender *appender,
                        const struct batch_schema *given,
                        const struct qres_batch *batch, bool is_check,
                        struct fault *fault);
+/* Moves the gathered rows to the text, which must precede any use of it. */
+int appender_log_gathered(struct qres_appender *appender, struct fault *fault);
 int appender_finish_direct(struct qres_appender *appender, struct fault *fault);
 
 /* appender_rewrite.c; `columns` is as in struct typed_retry. */

@@ -41,6 +41,9 @@ struct batch_type {
 /* `logical` may be NULL for a plain column. */
 struct batch_type batch_type_of(const struct qres_field *field,
                                 const struct qres_logical *logical);
+/* Whether every value of `from` is the same value, bit for bit, in `to`. */
+bool batch_type_fits(const struct batch_type *from,
+                     const struct batch_type *to);
 /* "int16", "timestamp[us]", "decimal(9, 2)". */
 #define BATCH_TYPE_NAME_SIZE 32
 const char *batch_type_name(const struct batch_type *type,

@@ -10,9 +10,6 @@
 
 /* ==== Batch type (batch_type.c) =========================================== */
 
-/* Whether every value of `from` is the same value, bit for bit, in `to`. */
-bool batch_type_fits(const struct batch_type *from,
-                     const struct batch_type *to);
 /* Decimal digits of a second that one unit of the values stands for. */
 unsigned batch_time_digits(const struct batch_type *type);
 
