@@ -394,6 +394,16 @@ test("a typed table has its logical types in both interfaces", () => {
   }
 });
 
+test("repeated, distinct and null strings keep their rows across row groups", () => {
+  const cells = Array.from({ length: 9000 }, (_, i) => ["pump", `a long name with ${i} inside it`, "ß", null][i % 4]);
+  const text = `n,word\n${cells.map((cell, i) => `${i % 7},${cell ?? ""}\n`).join("")}`;
+  const table = qres.open(qres.compress(Buffer.from(text), { level: "quick" }));
+
+  assert.deepEqual(table.texts(0), cells.map((_, i) => `${i % 7}`));
+  assert.deepEqual(table.texts(1), cells);
+  table.close();
+});
+
 test("the cells of a text table are strings in the full interface too", () => {
   const table = qres.open(Buffer.from('n,word\n1.50,"a ""b"""\n,x\n2.25,y\n'));
 

@@ -70,12 +70,13 @@ function text(module, table) {
 
 /** A struct module_strings. */
 function strings(at) {
-  const [bytes, offsets, marks, rows] = words(whole, found(whole, at), 4);
-  const ends = words(whole, offsets, 2 * rows + 2);
-
-  return Array.from(heap(whole, marks, rows), (mark, row) =>
-    mark ? heap(whole, bytes).toString("utf8", ends[2 * row], ends[2 * row + 2]) : null,
+  const [bytes, offsets, count, codes, rows] = words(whole, found(whole, at), 5);
+  const ends = words(whole, offsets, 2 * count + 2);
+  const list = Array.from({ length: count }, (_, i) =>
+    heap(whole, bytes).toString("utf8", ends[2 * i], ends[2 * i + 2]),
   );
+
+  return { list, cells: Array.from(words(whole, codes, rows), (code) => (code % 2 ? list[code >> 1] : null)) };
 }
 
 /** The rows of `qres cat`; an empty cell without quotes is null. */
@@ -112,7 +113,7 @@ const trimmed = (cell) => cell?.replace(/(:\d\d)\.(\d*?)0*(?=$|[Z+])/, "$1.$2").
 function compareColumn(table, column, cells) {
   const kind = whole.kind(table, column);
   const logical = whole.logical(table, column, 0);
-  const texts = strings(whole.texts(table, column));
+  const texts = strings(whole.texts(table, column)).cells;
   // A null that is alone in its row is printed as "", because readers skip empty lines.
   const missing = kind === TEXT && whole.columns(table) === 1 ? "" : null;
   const printed = (cell) =>
@@ -158,8 +159,8 @@ test("zones, time units, decimals and categories are reported", () => {
   assert.deepEqual(logical("wait"), [3, 2, 0, 0, 0]);
   assert.deepEqual(logical("price"), [5, 0, 9, 2, 0]);
   assert.deepEqual([logical("grade")[4], logical("size")[4]], [2, 1]);
-  assert.deepEqual(strings(whole.categories(table, column("grade"))), ["low", "mid", "high"]);
-  assert.deepEqual(strings(whole.categories(table, column("size"))), ["30", "-10"]);
+  assert.deepEqual(strings(whole.categories(table, column("grade"))).list, ["low", "mid", "high"]);
+  assert.deepEqual(strings(whole.categories(table, column("size"))).list, ["30", "-10"]);
   whole.close(table);
 });
 

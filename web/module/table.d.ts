@@ -21,7 +21,10 @@ export declare class OpenTable extends Opened<Exports> implements Table {
     times(): Float64Array | null;
     column(index: number): Float64Array;
     texts(index: number): (string | null)[];
-    /** Returns a column as strings; see takeStrings for `nullOf`. */
+    /**
+     * Returns a column as strings. A null becomes the result of `nullOf`, which
+     * receives its original text, such as "NA".
+     */
     strings<Null>(index: number, nullOf: (text: string) => Null): (string | Null)[];
     file(): Uint8Array;
     text(): Uint8Array;

@@ -26,26 +26,27 @@ export function taken(memory, result) {
 function decoderOfTable(memory, table) {
     return decoderOf(memory.string(memory.call.words(table, 0, 4)));
 }
-/**
- * Copies and frees a struct module_strings. A null becomes the result of
- * `nullOf`, which receives its original text, such as "NA".
- */
-function takeStrings(memory, table, at, logical, nullOf) {
+/** Lends a struct module_strings to `use`, and frees it. */
+function takeStrings(memory, table, at, use) {
     if (at === 0) {
         throw memory.error();
     }
     const decode = decoderOfTable(memory, table);
     const { buffer } = memory.call.memory;
-    const [bytes, offsets, marks, count] = memory.seven(at);
+    const [bytes, offsets, count, codes, rows] = memory.seven(at);
     // The low halves of int64 offsets.
     const ends = new Uint32Array(buffer, offsets, 2 * (count + 1));
     const heap = new Uint8Array(buffer, bytes);
-    const strings = Array.from(memory.uint8(marks, count), (mark, row) => {
-        const cell = heap.subarray(ends[2 * row], ends[2 * row + 2]);
-        return mark === 0 ? nullOf(cellText(cell, decode)) : cellText(cell, decode, logical);
-    });
-    memory.call.strings_free();
-    return strings;
+    try {
+        return use({
+            count,
+            codes: new Uint32Array(buffer, codes, rows),
+            decode: (index, logical) => cellText(heap.subarray(ends[2 * index], ends[2 * index + 2]), decode, logical),
+        });
+    }
+    finally {
+        memory.call.strings_free();
+    }
 }
 function describeColumn(memory, table, index) {
     const call = memory.call;
@@ -56,7 +57,7 @@ function describeColumn(memory, table, index) {
     const scale = part(3);
     const categories = part(4) === 0
         ? null
-        : takeStrings(memory, table, call.categories(table, index), logical, () => null);
+        : takeStrings(memory, table, call.categories(table, index), (strings) => Array.from({ length: strings.count }, (_, i) => strings.decode(i, logical)));
     return {
         name,
         kind: scale !== 0 ? "real" : (KINDS[call.kind(table, index)] ?? "text"),
@@ -67,7 +68,7 @@ function describeColumn(memory, table, index) {
         timeUnit: TIME_UNITS[part(1)] ?? "",
         precision: part(2),
         scale,
-        categories: categories?.map(String) ?? null,
+        categories,
         ordered: part(4) === 2,
     };
 }
@@ -126,11 +127,29 @@ export class OpenTable extends Opened {
     texts(index) {
         return this.strings(index, () => null);
     }
-    /** Returns a column as strings; see takeStrings for `nullOf`. */
+    /**
+     * Returns a column as strings. A null becomes the result of `nullOf`, which
+     * receives its original text, such as "NA".
+     */
     strings(index, nullOf) {
         const memory = this.#memory;
         const at = memory.call.texts(this.at, columnOf(this.columns, index));
-        return takeStrings(memory, this.at, at, this.columns[index]?.logical, nullOf);
+        return takeStrings(memory, this.at, at, (strings) => {
+            const { codes } = strings;
+            const logical = this.columns[index]?.logical;
+            const known = new Array(2 * strings.count);
+            const cells = new Array(codes.length);
+            for (let row = 0; row < codes.length; row++) {
+                const code = codes[row] ?? 0;
+                let cell = known[code];
+                if (cell === undefined) {
+                    const word = code >>> 1;
+                    cell = known[code] = code % 2 === 1 ? strings.decode(word, logical) : nullOf(strings.decode(word));
+                }
+                cells[row] = cell;
+            }
+            return cells;
+        });
     }
     file() {
         return this.#memory.uint8(this.#memory.call.file(this.at), this.size);

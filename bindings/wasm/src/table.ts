@@ -42,34 +42,34 @@ function decoderOfTable(memory: Memory, table: number): Decode {
   return decoderOf(memory.string(memory.call.words(table, 0, 4)));
 }
 
-/**
- * Copies and frees a struct module_strings. A null becomes the result of
- * `nullOf`, which receives its original text, such as "NA".
- */
-function takeStrings<Null>(
-  memory: Memory,
-  table: number,
-  at: number,
-  logical: Logical | undefined,
-  nullOf: (text: string) => Null,
-): (string | Null)[] {
+/** A struct module_strings, until it is freed or the module is called. */
+interface Strings {
+  count: number;
+  codes: Uint32Array;
+  decode(index: number, logical?: Logical): string;
+}
+
+/** Lends a struct module_strings to `use`, and frees it. */
+function takeStrings<T>(memory: Memory, table: number, at: number, use: (strings: Strings) => T): T {
   if (at === 0) {
     throw memory.error();
   }
   const decode = decoderOfTable(memory, table);
   const { buffer } = memory.call.memory;
-  const [bytes, offsets, marks, count] = memory.seven(at);
+  const [bytes, offsets, count, codes, rows] = memory.seven(at);
   // The low halves of int64 offsets.
   const ends = new Uint32Array(buffer, offsets, 2 * (count + 1));
   const heap = new Uint8Array(buffer, bytes);
-  const strings = Array.from(memory.uint8(marks, count), (mark, row) => {
-    const cell = heap.subarray(ends[2 * row], ends[2 * row + 2]);
 
-    return mark === 0 ? nullOf(cellText(cell, decode)) : cellText(cell, decode, logical);
-  });
-
-  memory.call.strings_free();
-  return strings;
+  try {
+    return use({
+      count,
+      codes: new Uint32Array(buffer, codes, rows),
+      decode: (index, logical) => cellText(heap.subarray(ends[2 * index], ends[2 * index + 2]), decode, logical),
+    });
+  } finally {
+    memory.call.strings_free();
+  }
 }
 
 function describeColumn(memory: Memory, table: number, index: number): Column {
@@ -84,7 +84,9 @@ function describeColumn(memory: Memory, table: number, index: number): Column {
   const categories =
     part(4) === 0
       ? null
-      : takeStrings(memory, table, call.categories(table, index), logical, () => null);
+      : takeStrings(memory, table, call.categories(table, index), (strings) =>
+          Array.from({ length: strings.count }, (_, i) => strings.decode(i, logical)),
+        );
 
   return {
     name,
@@ -96,7 +98,7 @@ function describeColumn(memory: Memory, table: number, index: number): Column {
     timeUnit: TIME_UNITS[part(1)] ?? "",
     precision: part(2),
     scale,
-    categories: categories?.map(String) ?? null,
+    categories,
     ordered: part(4) === 2,
   };
 }
@@ -173,12 +175,33 @@ export class OpenTable extends Opened<Exports> implements Table {
     return this.strings(index, () => null);
   }
 
-  /** Returns a column as strings; see takeStrings for `nullOf`. */
+  /**
+   * Returns a column as strings. A null becomes the result of `nullOf`, which
+   * receives its original text, such as "NA".
+   */
   strings<Null>(index: number, nullOf: (text: string) => Null): (string | Null)[] {
     const memory = this.#memory;
     const at = memory.call.texts(this.at, columnOf(this.columns, index));
 
-    return takeStrings(memory, this.at, at, this.columns[index]?.logical, nullOf);
+    return takeStrings(memory, this.at, at, (strings) => {
+      const { codes } = strings;
+      const logical = this.columns[index]?.logical;
+      const known = new Array<string | Null | undefined>(2 * strings.count);
+      const cells = new Array<string | Null>(codes.length);
+
+      for (let row = 0; row < codes.length; row++) {
+        const code = codes[row] ?? 0;
+        let cell = known[code];
+
+        if (cell === undefined) {
+          const word = code >>> 1;
+
+          cell = known[code] = code % 2 === 1 ? strings.decode(word, logical) : nullOf(strings.decode(word));
+        }
+        cells[row] = cell;
+      }
+      return cells;
+    });
   }
 
   file(): Uint8Array {
