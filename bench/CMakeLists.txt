@@ -217,3 +217,12 @@ if(Python3_FOUND AND CMAKE_SYSTEM_NAME STREQUAL Linux
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run_evolution.py ${PROJECT_BINARY_DIR}
             --check)
 endif()
+
+# The C part of run_interfaces.py.
+find_package(SQLite3 QUIET)
+if(SQLite3_FOUND AND TARGET libqres_files AND NOT CMAKE_CROSSCOMPILING)
+  add_executable(time_library EXCLUDE_FROM_ALL interfaces/time_library.c)
+  target_include_directories(time_library SYSTEM PRIVATE ${SQLite3_INCLUDE_DIRS})
+  target_link_libraries(time_library PRIVATE libqres_files ${SQLite3_LIBRARIES}
+                        qres_flags)
+endif()

@@ -3,6 +3,7 @@
 Each server listens on loopback only, with usage reports and self-monitoring off.
 """
 
+import ctypes
 import http.client
 import json
 import os
@@ -18,6 +19,7 @@ from pathlib import Path
 from urllib.parse import quote
 
 PATIENCE_S = 600
+LIBC = ctypes.CDLL(None)
 INFLUXDB_CONFIG = """\
 reporting-enabled = false
 bind-address = "127.0.0.1:{rpc_port}"
@@ -79,9 +81,15 @@ def tree_pss(pid: int, processes: int | None = None) -> int:
 
 
 def tree_cpu_s(pid: int) -> float:
-    """User and system time, with living and ended descendants."""
-    times = (text.rsplit(")", 1)[1].split()[11:15] for text in read_tree(pid, "stat"))
-    return sum(int(x) for each in times for x in each) / os.sysconf("SC_CLK_TCK")
+    """User and system time, with descendants. Ended ones count in steps of 10 ms."""
+    total_s, clock = 0.0, ctypes.c_int()
+    for text in read_tree(pid, "stat"):
+        ended = sum(map(int, text.rsplit(")", 1)[1].split()[13:15]))
+        total_s += ended / os.sysconf("SC_CLK_TCK")
+        if LIBC.clock_getcpuclockid(int(text.split()[0]), ctypes.byref(clock)) == 0:
+            with suppress(OSError):  # the process has ended
+                total_s += time.clock_gettime(clock.value)
+    return total_s
 
 
 def sample_memory(pid: int, usage: Usage) -> None:
@@ -263,12 +271,14 @@ class VictoriaMetrics(Server):
 
 class InfluxDB(Server):
     name = "InfluxDB"
+    rpc_port = 0  # for backups
 
     def command(self) -> list[str | Path]:
         config = self.log.with_name("influxdb.conf")
+        self.rpc_port = free_port()
         config.write_text(
             INFLUXDB_CONFIG.format(
-                state=self.state, port=self.port, rpc_port=free_port()
+                state=self.state, port=self.port, rpc_port=self.rpc_port
             )
         )
         return ["influxd", "run", "-config", config]
