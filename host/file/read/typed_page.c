@@ -20,6 +20,10 @@
 #define SHAPE_RUN_COUNT    128 /* words that are parsed together */
 #define SHAPE_SAMPLE_COUNT 256
 
+/* The sample that shows strings to be distinct: the first rows, then a stride. */
+#define DISTINCT_FIRST_ROWS 2048
+#define DISTINCT_STRIDE     16
+
 /* ---- strings ------------------------------------------------------------ */
 
 static bool is_integer_shape(const struct qres_shape *shape) {
@@ -218,19 +222,73 @@ int typed_page_index(struct typed_page_work *work,
     return QRES_OK;
 }
 
+/* QRES_E_FOUND if a string repeats within a sample of the rows. */
+static int check_sample_distinct(const struct typed_slice *slice) {
+    struct qres_words seen = {0};
+    int result = QRES_OK;
+
+    for (uint32_t i = 0; i < slice->count && result == QRES_OK;
+         i += i < DISTINCT_FIRST_ROWS ? 1 : DISTINCT_STRIDE) {
+        struct qres_cell cell = slice_string(slice, i);
+        uint32_t known = seen.count;
+        uint32_t index;
+
+        result = cell.text != NULL
+                     ? qres_words_find(&seen, cell, UINT32_MAX, &index)
+                     : QRES_OK;
+        if (result == QRES_OK && seen.count == known) {
+            result = QRES_E_FOUND; /* as do nulls */
+        }
+    }
+    qres_words_free(&seen);
+    return result;
+}
+
+/*
+ * Like typed_page_index, but identifiers and timestamps are not looked up: a
+ * dictionary may list a string twice.
+ */
+static int index_briefly(struct typed_page_work *work,
+                         const struct typed_slice *slice, int64_t *cells) {
+    struct qres_words *words = &work->words;
+    int result = check_sample_distinct(slice);
+
+    if (result != QRES_OK) {
+        return result == QRES_E_FOUND ? typed_page_index(work, slice, cells)
+                                      : result;
+    }
+    RETURN_IF_ERROR(qres_words_reset(words, 0));
+    for (uint32_t i = 0; i < slice->count; i++) {
+        struct qres_cell cell = slice_string(slice, i);
+
+        cells[i] = cell.text != NULL ? words->count : INT64_MIN;
+        if (cell.text != NULL) {
+            RETURN_IF_ERROR(ARRAY_PUSH(&words->cells, cell));
+            words->count++;
+        }
+    }
+    return QRES_OK;
+}
+
 static int fill_strings(struct typed_page_work *work,
                         const struct typed_slice *slice, int64_t *cells) {
     struct qres_words *words = &work->words;
+    bool is_brief = slice->count > 2 * DISTINCT_FIRST_ROWS &&
+                    qres_effort_from_level(work->forms.level)->prefers_patterns;
 
-    RETURN_IF_ERROR(typed_page_index(work, slice, cells));
+    RETURN_IF_ERROR(is_brief ? index_briefly(work, slice, cells)
+                             : typed_page_index(work, slice, cells));
     if (words->count >= SHAPE_WORDS_MIN) {
         RETURN_IF_ERROR(try_shape(work, cells, slice->count));
     }
     if (words->count == 0 || work->part.size != 0) {
         return QRES_OK;
     }
-    RETURN_IF_ERROR(
-        qres_words_sort(words->cells.items, words->count, cells, slice->count));
+    /* Sorting mostly distinct strings only moves their order to the indices. */
+    if (!is_brief || words->count <= slice->count / 2) {
+        RETURN_IF_ERROR(qres_words_sort(words->cells.items, words->count, cells,
+                                        slice->count));
+    }
     RETURN_IF_ERROR(qres_buffer_varint(&work->part, words->count));
     return qres_strings_pack(words->cells.items, words->count, &work->forms,
                              &work->part);

@@ -279,27 +279,41 @@ static void split_pattern(struct splitter *splitter) {
     emit_literal(splitter, &splitter->patterns, field.literal.text, left);
 }
 
-/* Loads eight bytes, with the same value for all decimal digits. */
-static inline uint64_t mask_digits(const uint8_t *text) {
-    uint64_t word = qres_load64(text) ^ EIGHT_BYTES('0');
-    uint64_t digits =
-        ~(((word & EIGHT_BYTES(0x7f)) + EIGHT_BYTES(0x76)) | word) &
-        EIGHT_BYTES(0x80);
+/* The top bit of each byte from `first` to `first + count - 1`, below 128. */
+static inline uint64_t find_bytes(uint64_t word, unsigned first,
+                                  unsigned count) {
+    uint64_t low = word & EIGHT_BYTES(0x7f);
 
-    return word & ~(digits - (digits >> 7));
+    return (low + EIGHT_BYTES(0x80 - first)) &
+           ~(low + EIGHT_BYTES(0x80 - first - count)) & ~word &
+           EIGHT_BYTES(0x80);
 }
 
-/* True only if the strings differ in nothing but decimal digits. */
-static bool differ_in_digits(struct qres_cell a, struct qres_cell b) {
+/* Loads eight bytes, with the same value for all digits. */
+static inline uint64_t mask_digits(const uint8_t *text, uint8_t letter) {
+    uint64_t word = qres_load64(text);
+    uint64_t digits =
+        find_bytes(word, '0', 10) | find_bytes(word, letter, letter ? 6 : 0);
+
+    return (word ^ EIGHT_BYTES('0')) & ~(digits - (digits >> 7));
+}
+
+/* True only if the strings differ in nothing but the values of digits. */
+static bool differ_in_digits(const struct splitter *splitter,
+                             struct qres_cell a, struct qres_cell b) {
+    uint8_t letter = splitter->syntax.letter;
+
     if (a.size != b.size || a.size < 8) {
         return false;
     }
     for (size_t at = 0; at + 8 < a.size; at += 8) {
-        if (mask_digits(a.text + at) != mask_digits(b.text + at)) {
+        if (mask_digits(a.text + at, letter) !=
+            mask_digits(b.text + at, letter)) {
             return false;
         }
     }
-    return mask_digits(a.text + a.size - 8) == mask_digits(b.text + a.size - 8);
+    return mask_digits(a.text + a.size - 8, letter) ==
+           mask_digits(b.text + a.size - 8, letter);
 }
 
 /* Copies a string with one zero for each field. */
@@ -327,7 +341,8 @@ static int number_patterns(const struct splitter *splitter,
     uint32_t index = 0;
 
     for (size_t i = 0; i < splitter->count; i++) {
-        if (i == 0 || !NATIVE_ONLY(differ_in_digits(cells[i], cells[i - 1]))) {
+        if (i == 0 ||
+            !NATIVE_ONLY(differ_in_digits(splitter, cells[i], cells[i - 1]))) {
             struct qres_cell key = make_pattern_key(splitter, cells[i], keys);
             uint32_t known = patterns->count;
 

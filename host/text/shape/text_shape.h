@@ -483,7 +483,7 @@ void qres_words_free(struct qres_words *words);
 uint32_t qres_words_limit(size_t count);
 
 /*
- * Sorts distinct words by their label and then by their number, so that an
+ * Sorts words by their label and then by their number, so that an
  * index becomes a quantity, unless most have no digits or their present order
  * is much smoother. Renumbers indices[rows], of which negative ones are null.
  * Returns 0 or QRES_E_MEMORY.

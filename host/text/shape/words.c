@@ -11,8 +11,10 @@
 #include "qres/fix.h"
 #include "text_shape_private.h"
 
-#define RECENT_BITS 12
-#define SORTED_MIN  16 /* the order of fewer words does not matter */
+#define RECENT_BITS  12
+#define SORTED_MIN   16 /* the order of fewer words does not matter */
+#define RADIX_MIN    24 /* fewer keys are sorted by comparisons */
+#define SYMBOL_COUNT 257
 
 static struct qres_cell word_at(const void *cells, uint32_t number) {
     return ((const struct qres_cell *)cells)[number];
@@ -98,7 +100,6 @@ uint32_t qres_words_limit(size_t count) {
 /* A word is a label, a decimal or hexadecimal number, and a rest. */
 struct sort_key {
     struct qres_cell word;
-    uint64_t head; /* orders most words; 0: it cannot */
     uint32_t label_size;
     uint32_t number_end;
     uint32_t index;
@@ -106,7 +107,7 @@ struct sort_key {
 };
 
 static struct sort_key make_sort_key(struct qres_cell word, uint32_t index) {
-    struct sort_key key = {word, 0, 0, 0, index, false};
+    struct sort_key key = {word, 0, 0, index, false};
 
     for (; key.number_end < word.size; key.number_end++) {
         uint8_t byte = word.text[key.number_end];
@@ -119,37 +120,75 @@ static struct sort_key make_sort_key(struct qres_cell word, uint32_t index) {
             key.label_size = key.number_end + 1;
         }
     }
-    for (size_t i = 0; NATIVE_ONLY(word.size <= 7) && i < 7; i++) {
-        key.head = key.head << 8 | qres_cell_byte(word, i);
-    }
     return key;
-}
-
-static int compare_starts(const uint8_t *a, size_t a_size, const uint8_t *b,
-                          size_t b_size) {
-    size_t size = a_size < b_size ? a_size : b_size;
-    int order = size != 0 ? memcmp(a, b, size) : 0;
-
-    return order != 0 ? order : (int)a_size - (int)b_size;
 }
 
 /* A total order, so the result does not depend on the C library. */
 static int compare_sort_keys(const void *first, const void *second) {
     const struct sort_key *a = first;
     const struct sort_key *b = second;
-    int order;
+    int order =
+        qres_cell_compare((struct qres_cell){a->word.text, a->label_size},
+                          (struct qres_cell){b->word.text, b->label_size});
 
-    /* Labels of one size decide first, or else the whole words do. */
-    if (a->head != b->head && a->head != 0 && b->head != 0 &&
-        a->label_size == b->label_size && a->number_end == b->number_end) {
-        return a->head < b->head ? -1 : 1;
-    }
-    order = compare_starts(a->word.text, a->label_size, b->word.text,
-                           b->label_size);
     order = order != 0 ? order : (int)a->number_end - (int)b->number_end;
-    return order != 0 ? order
-                      : compare_starts(a->word.text, a->word.size, b->word.text,
-                                       b->word.size);
+    order = order != 0 ? order : qres_cell_compare(a->word, b->word);
+    return order != 0 ? order : (a->index > b->index) - (a->index < b->index);
+}
+
+/*
+ * A key as a string in the order of compare_sort_keys: the label, a zero, four
+ * bytes of number_end, the rest of the word, and zeros.
+ */
+static inline unsigned key_symbol(const struct sort_key *key, size_t at) {
+    size_t beyond = at - key->label_size;
+
+    if (at < key->label_size) {
+        return key->word.text[at] + 1u;
+    }
+    if (beyond <= 4) {
+        return (unsigned)((uint64_t)key->number_end >> (32 - 8 * beyond) & 255);
+    }
+    return at - 5 < key->word.size ? key->word.text[at - 5] + 1u : 0;
+}
+
+/*
+ * A radix sort of keys that agree before symbol `at`, because the strings of
+ * sensors share long starts, which each comparison would read again.
+ */
+/* NOLINTNEXTLINE(misc-no-recursion): each call has at most half the keys */
+static void sort_keys(struct sort_key *keys, struct sort_key *spare,
+                      uint32_t count, size_t at) {
+    for (; NATIVE_ONLY(count >= RADIX_MIN) && at < keys->word.size + 6; at++) {
+        uint32_t starts[SYMBOL_COUNT + 1] = {0};
+        unsigned largest = 0;
+
+        for (uint32_t i = 0; i < count; i++) {
+            starts[key_symbol(&keys[i], at)]++;
+        }
+        if (starts[key_symbol(keys, at)] == count) {
+            continue;
+        }
+        for (unsigned i = 0; i < SYMBOL_COUNT; i++) {
+            largest = starts[i] > starts[largest] ? i : largest;
+        }
+        for (unsigned i = 1; i <= SYMBOL_COUNT; i++) {
+            starts[i] += starts[i - 1];
+        }
+        memcpy(spare, keys, count * sizeof *keys);
+        while (count-- != 0) {
+            keys[--starts[key_symbol(&spare[count], at)]] = spare[count];
+        }
+        for (unsigned i = 0; i < SYMBOL_COUNT; i++) {
+            if (i != largest && starts[i + 1] - starts[i] > 1) {
+                sort_keys(keys + starts[i], spare, starts[i + 1] - starts[i],
+                          at + 1);
+            }
+        }
+        keys += starts[largest];
+        count = starts[largest + 1] - starts[largest];
+    }
+    qsort(keys, count, sizeof *keys, compare_sort_keys);
 }
 
 /*
@@ -173,7 +212,10 @@ static bool is_arrival_smoother(const uint32_t *ranks, const int64_t *indices,
     return 2 * arrival_bits < sorted_bits;
 }
 
-/* Sorts the keys. False, without ranks, if they were already in order. */
+/*
+ * Sorts the keys, which have room for as many more. False, without ranks, if
+ * they were already in order.
+ */
 static bool rank_words(struct sort_key *keys, uint32_t count, uint32_t *ranks) {
     uint32_t sorted = 1;
 
@@ -184,7 +226,7 @@ static bool rank_words(struct sort_key *keys, uint32_t count, uint32_t *ranks) {
     if (sorted == count) {
         return false;
     }
-    qsort(keys, count, sizeof *keys, compare_sort_keys);
+    sort_keys(keys, keys + count, count, 0);
     for (uint32_t i = 0; i < count; i++) {
         ranks[keys[i].index] = i;
     }
@@ -200,11 +242,11 @@ int qres_words_sort(struct qres_cell *words, uint32_t count, int64_t *indices,
     if (count < SORTED_MIN) {
         return QRES_OK;
     }
-    keys = malloc(count * (sizeof *keys + sizeof *ranks));
+    keys = malloc(count * (2 * sizeof *keys + sizeof *ranks));
     if (keys == NULL) {
         return QRES_E_MEMORY;
     }
-    ranks = (void *)(keys + count);
+    ranks = (void *)(keys + 2 * (size_t)count);
     for (uint32_t i = 0; i < count; i++) {
         keys[i] = make_sort_key(words[i], i);
         numbered += keys[i].has_digit;
