@@ -120,6 +120,8 @@ void platform_hint_random_reads(int fd);
 void platform_hint_huge_pages(void *buffer, size_t size);
 /* Maps all pages of a buffer at once, which is faster than a fault for each. */
 void platform_hint_filling(void *buffer, size_t size);
+/* Lets the system discard its contents if memory is short; false: it cannot. */
+bool platform_hint_unused(void *buffer, size_t size);
 
 /* ---- locks -------------------------------------------------------------- */
 

@@ -304,6 +304,20 @@ void platform_hint_filling(void *buffer, size_t size) {
 #endif
 }
 
+bool platform_hint_unused(void *buffer, size_t size) {
+#if defined(MADV_FREE)
+    size_t page = (size_t)getpagesize();
+    size_t skipped = (0 - (uintptr_t)buffer) % page;
+
+    return size > skipped &&
+           madvise((uint8_t *)buffer + skipped, (size - skipped) / page * page,
+                   MADV_FREE) == 0;
+#else
+    (void)buffer, (void)size;
+    return false;
+#endif
+}
+
 void platform_hint_huge_pages(void *buffer, size_t size) {
 #if defined(MADV_HUGEPAGE)
     size_t skipped = (0 - (uintptr_t)buffer) % HUGE_PAGE_SIZE;

@@ -524,6 +524,11 @@ void platform_hint_random_reads(int fd) {
     (void)fd;
 }
 
+bool platform_hint_unused(void *buffer, size_t size) {
+    (void)buffer, (void)size;
+    return false;
+}
+
 void platform_hint_filling(void *buffer, size_t size) {
     (void)buffer, (void)size;
 }

@@ -157,7 +157,7 @@ static int lend_converted(struct arrow_import *import, size_t column) {
                                         &import->cells[column]));
 }
 
-/* Pushes some rows of a batch; numbers are not copied if that is possible. */
+/* Pushes some rows of a batch; values are not copied if that is possible. */
 static int push_arrow_rows(struct arrow_import *import,
                            const struct ArrowArray *batch, uint64_t first,
                            uint64_t count) {

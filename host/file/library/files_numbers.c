@@ -397,7 +397,7 @@ static int take_column(struct qres_rows *rows, uint32_t index) {
     size_t values = column->values.size;
     size_t marks = column->marks.size;
     uint32_t count = 0;
-    int result = qres_buffer_put(&column->values, NULL, room * sizeof(int64_t));
+    int result = batch_buffer_extend(&column->values, room * sizeof(int64_t));
 
     if (result == QRES_OK) {
         result = qres_buffer_put(&column->marks, NULL, room);

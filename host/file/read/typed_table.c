@@ -218,6 +218,7 @@ int typed_table_group(struct typed_table *table, struct file_reader *reader,
 /* ---- columns ------------------------------------------------------------ */
 
 #define STRING_RUN_COUNT 128
+#define NUMBER_SLOT_BITS 11 /* four slots for each of BATCH_WORDS_MAX */
 
 /* The strings of one column of a row group. */
 struct typed_strings {
@@ -293,6 +294,67 @@ static int print_strings(const struct qres_shape *shape, const int64_t *cells,
     return QRES_OK;
 }
 
+/*
+ * Lists the distinct cells, and replaces each cell by its index. Returns their
+ * number, or 0 and the cells as they were if a dictionary cannot hold them.
+ */
+static size_t index_shaped_cells(int64_t *cells, size_t count,
+                                 int64_t distinct[BATCH_WORDS_MAX]) {
+    uint16_t slots[1 << NUMBER_SLOT_BITS] = {0}; /* an index plus 1 */
+    size_t found = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        size_t at = (size_t)((uint64_t)cells[i] * HASH_MULTIPLIER >>
+                             (64 - NUMBER_SLOT_BITS));
+
+        while (slots[at] != 0 && distinct[slots[at] - 1] != cells[i]) {
+            at = (at + 1) % (1 << NUMBER_SLOT_BITS);
+        }
+        if (slots[at] == 0 && found == BATCH_WORDS_MAX) {
+            while (i-- != 0) {
+                cells[i] = distinct[cells[i]];
+            }
+            return 0;
+        }
+        if (slots[at] == 0) {
+            distinct[found++] = cells[i];
+            slots[at] = (uint16_t)found;
+        }
+        cells[i] = slots[at] - 1;
+    }
+    return found;
+}
+
+static int append_shaped(const struct qres_shape *shape, const int64_t *cells,
+                         size_t count, struct batch_column *out) {
+    size_t before = batch_column_rows(out);
+
+    RETURN_IF_ERROR(ARRAY_EXTEND(&out->ends, count));
+    RETURN_IF_ERROR(qres_buffer_put(&out->marks, NULL, count));
+    kernel_mark_present(cells, count, INT64_MIN, out->marks.data + before);
+    return print_strings(shape, cells, count, &out->values,
+                         out->ends.items + before + 1);
+}
+
+/* Names such as "pump-7" are stored as numbers, but are still a dictionary. */
+static int gather_shaped(struct typed_table *table,
+                         const struct qres_shape *shape, int64_t *cells,
+                         size_t count, struct batch_column *out) {
+    int64_t distinct[BATCH_WORDS_MAX];
+    size_t found = index_shaped_cells(cells, count, distinct);
+
+    if (found == 0) {
+        return append_shaped(shape, cells, count, out);
+    }
+    RETURN_IF_ERROR(append_shaped(shape, distinct, found, &table->words));
+    RETURN_IF_ERROR(ARRAY_RESERVE(&table->ends, count));
+    for (size_t i = 0; i < count; i++) {
+        table->ends.items[i] = (uint32_t)cells[i];
+    }
+    return batch_column_gather(out, &table->words, table->ends.items, count,
+                               SIZE_MAX);
+}
+
 /* Appends the rows whose cells are indices into the dictionary. */
 static int gather_words(struct typed_table *table, const int64_t *cells,
                         size_t count, struct batch_column *out) {
@@ -331,23 +393,16 @@ static int expand_strings(struct typed_table *table, struct qres_cell page,
                           const uint8_t *mask, struct batch_column *out) {
     int64_t *cells = (void *)table->cells.data;
     struct typed_strings strings = {0};
-    size_t before = batch_column_rows(out);
     size_t count = mask != NULL ? 0 : table->rows;
-    int64_t *ends;
 
     RETURN_IF_ERROR(read_dictionary(table, page, &strings));
     for (uint32_t row = 0; mask != NULL && row < table->rows; row++) {
         cells[count] = cells[row];
         count += mask[row] != 0;
     }
-    if (!strings.has_shape) {
-        return gather_words(table, cells, count, out);
-    }
-    RETURN_IF_ERROR(ARRAY_EXTEND(&out->ends, count));
-    RETURN_IF_ERROR(qres_buffer_put(&out->marks, NULL, count));
-    kernel_mark_present(cells, count, INT64_MIN, out->marks.data + before);
-    ends = out->ends.items + before + 1;
-    return print_strings(&strings.shape, cells, count, &out->values, ends);
+    return strings.has_shape
+               ? gather_shaped(table, &strings.shape, cells, count, out)
+               : gather_words(table, cells, count, out);
 }
 
 /* Marks the nulls, and gives them the value that batches have for null. */
@@ -458,7 +513,7 @@ int typed_table_read(struct typed_table *table, struct file_reader *reader,
             ? &out->values
             : &table->cells;
     size_t used = room->size;
-    int result = qres_buffer_put(room, NULL, table->rows * sizeof(int64_t));
+    int result = batch_buffer_extend(room, table->rows * sizeof(int64_t));
     int64_t *cells = NULL;
 
     QRES_ASSERT(out->kind == table->schema.fields[column].kind);

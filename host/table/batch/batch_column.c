@@ -39,7 +39,7 @@ int batch_column_reset(struct batch_column *column, uint64_t kind) {
 }
 
 static void free_column_buffers(struct batch_column *column) {
-    qres_buffer_free(&column->values);
+    batch_buffer_free(&column->values);
     ARRAY_FREE(&column->ends);
     qres_buffer_free(&column->marks);
     qres_buffer_free(&column->bits);
@@ -199,6 +199,17 @@ int batch_column_append(struct batch_column *column,
     return QRES_OK;
 }
 
+int batch_column_copy(struct batch_column *column,
+                      const struct batch_column *from, size_t first,
+                      size_t count) {
+    const struct qres_cells all = {from->values.data, NULL, from->ends.items};
+
+    RETURN_IF_ERROR(batch_column_append(column, &all, first, count));
+    memcpy(column->marks.data + column->marks.size - count,
+           from->marks.data + first, count);
+    return QRES_OK;
+}
+
 /* ---- dictionaries ------------------------------------------------------- */
 
 static bool can_keep_words(const struct batch_column *words) {
@@ -263,7 +274,7 @@ static int gather_strings(struct batch_column *column,
 
     RETURN_IF_ERROR(qres_buffer_put(&words->values, NULL, WIDE_MOVE_SIZE));
     RETURN_IF_ERROR(
-        qres_buffer_put(&column->values, NULL, size_bound + WIDE_MOVE_SIZE));
+        batch_buffer_extend(&column->values, size_bound + WIDE_MOVE_SIZE));
     RETURN_IF_ERROR(ARRAY_EXTEND(&column->ends, count));
     text = words->values.data;
     values = column->values.data;

@@ -101,6 +101,33 @@ KERNEL(kernel_count_above, (cells, count, mask, limit, found),
     *found = sum;
 }
 
+/*
+ * Modulo 2^64, multiplying by the inverse of an odd number divides its
+ * multiples, and takes all other numbers beyond the range of their quotients.
+ */
+bool kernel_divide_exactly(const int64_t *cells, size_t count, int64_t divisor,
+                           int64_t *out) {
+    unsigned shift = qres_bit_length64((uint64_t)(divisor & -divisor)) - 1;
+    uint64_t odd = (uint64_t)divisor >> shift;
+    uint64_t limit = (uint64_t)(INT64_MAX / divisor);
+    uint64_t inverse = odd; /* right in 3 bits, and each step doubles them */
+    uint64_t low_bits = 0;
+    bool is_beyond = false;
+
+    for (unsigned i = 0; i < 5; i++) {
+        inverse *= 2 - odd * inverse;
+    }
+    for (size_t i = 0; i < count; i++) {
+        uint64_t quotient = (uint64_t)qres_asr64(cells[i], shift) * inverse;
+        bool is_null = cells[i] == INT64_MIN;
+
+        low_bits |= (uint64_t)cells[i];
+        is_beyond |= !is_null & (quotient + limit > 2 * limit);
+        out[i] = is_null ? INT64_MIN : qres_int64(quotient);
+    }
+    return !is_beyond && low_bits % ((uint64_t)1 << shift) == 0;
+}
+
 uint32_t kernel_count_marks(const uint8_t *marks, size_t count) {
     uint32_t sum = 0;
 

@@ -84,6 +84,20 @@ void batch_load(uint64_t kind, const void *values, size_t count,
 void batch_store(uint64_t kind, const int64_t *cells, size_t count,
                  void *values);
 
+/* ==== Batch pool (batch_pool.c) =========================================== */
+
+/* Reuses the memory of large columns from one read to the next. */
+
+/*
+ * For a binding, whose process reads many tables. From then on, the process
+ * keeps up to 64 MiB of freed columns, and more that the system may reclaim.
+ */
+void batch_pool_enable(void);
+/* Like qres_buffer_put without bytes, for a caller that fills all of them. */
+int batch_buffer_extend(struct qres_buffer *buffer, size_t size);
+/* Like qres_buffer_free, on any thread. */
+void batch_buffer_free(struct qres_buffer *buffer);
+
 /* ==== Batch column (batch_column.c) ======================================= */
 
 /* A growable column of values. */
@@ -135,6 +149,10 @@ uint64_t batch_strings_size(const struct qres_cells *cells, uint64_t first,
 int batch_column_append(struct batch_column *column,
                         const struct qres_cells *cells, uint64_t first,
                         size_t count);
+/* The same from a column without words. A null keeps its text. */
+int batch_column_copy(struct batch_column *column,
+                      const struct batch_column *from, size_t first,
+                      size_t count);
 /*
  * Appends the rows codes[0..count) of `words`, which has the same kind and is
  * left in any state. QRES_E_LIMIT: the values exceed `size_max` bytes.
@@ -257,6 +275,12 @@ void kernel_find_range(const int64_t *cells, size_t count,
                        struct key_range *range);
 /* Replaces each cell by cell * factor + offset, modulo 2^64. */
 void kernel_scale(int64_t *cells, size_t count, int64_t factor, int64_t offset);
+/*
+ * Divides the cells other than INT64_MIN by a positive divisor. Returns false,
+ * and leaves `out` undefined, unless each is a multiple of it.
+ */
+bool kernel_divide_exactly(const int64_t *cells, size_t count, int64_t divisor,
+                           int64_t *out);
 /* The number of marks that are 1. The others must be 0. */
 uint32_t kernel_count_marks(const uint8_t *marks, size_t count);
 void kernel_count_equal(const int64_t *cells, size_t count, int64_t value,

@@ -10,17 +10,19 @@
 #include <string.h>
 
 #include "arrow_data.h"
+#include "fault.h"
 #include "text_encoding.h"
 #include "utf8.h"
 
-#define ARROW_BUFFER_MAX 4 /* of views: validity, views, data, its size */
+#define ARROW_BUFFER_MAX 4  /* of views: validity, views, data, its size */
+#define ARROW_SLACK_SIZE 16 /* bytes after each buffer */
 
 /* ---- ownership ---------------------------------------------------------- */
 
 struct arrow_memory {
     atomic_uint users; /* more than one only for a dictionary */
     const void *buffers[ARROW_BUFFER_MAX];
-    void *owned[ARROW_BUFFER_MAX];
+    struct qres_buffer owned[ARROW_BUFFER_MAX];
     struct ArrowArray *children;
 };
 
@@ -41,7 +43,7 @@ static void on_array_release(struct ArrowArray *array) {
     free(array->dictionary);
     if (atomic_fetch_sub(&memory->users, 1) == 1) {
         for (int i = 0; i < ARROW_BUFFER_MAX; i++) {
-            free(memory->owned[i]);
+            batch_buffer_free(&memory->owned[i]);
         }
         free(memory->children);
         free(memory);
@@ -64,25 +66,27 @@ static int begin_arrow_array(uint64_t count, struct ArrowArray *out) {
     return QRES_OK;
 }
 
-static uint8_t *adopt_arrow_buffer(struct ArrowArray *array, void *buffer) {
+static uint8_t *adopt_arrow_buffer(struct ArrowArray *array,
+                                   struct qres_buffer buffer) {
     struct arrow_memory *memory = array->private_data;
 
     memory->owned[array->n_buffers] = buffer;
-    memory->buffers[array->n_buffers++] = buffer;
-    return buffer;
+    memory->buffers[array->n_buffers++] = buffer.data;
+    return buffer.data;
 }
 
-/* The next buffer: a copy of `bytes`, or zeros. Empty ones are not NULL. */
+/* The next buffer, with a copy of `bytes` if any. Empty ones are not NULL. */
 static uint8_t *add_arrow_buffer(struct ArrowArray *array, const void *bytes,
                                  uint64_t size) {
-    void *buffer = NULL;
+    struct qres_buffer buffer = {0};
 
-    if (size < SIZE_MAX - 8) {
-        buffer = bytes != NULL ? malloc((size_t)size + 8)
-                               : calloc((size_t)size + 8, 1);
+    if (size < SIZE_MAX - ARROW_SLACK_SIZE &&
+        batch_buffer_extend(&buffer, (size_t)size + ARROW_SLACK_SIZE) ==
+            QRES_OK) {
+        memset(buffer.data + size, 0, ARROW_SLACK_SIZE);
     }
-    if (buffer != NULL && bytes != NULL) {
-        memcpy(buffer, bytes, (size_t)size);
+    if (buffer.data != NULL && bytes != NULL) {
+        memcpy(buffer.data, bytes, (size_t)size);
     }
     return adopt_arrow_buffer(array, buffer);
 }
@@ -184,14 +188,22 @@ static int fill_sized_values(const struct arrow_type *type,
     uint64_t count = (uint64_t)array->length;
     unsigned width = batch_width(type->kind);
     bool is_copy = arrow_type_is_verbatim(type);
-    uint8_t *out = add_arrow_buffer(
-        array, is_copy ? cells->values : NULL,
-        type->layout == ARROW_LAYOUT_BITS ? count / 8 : count * type->width);
+    uint64_t size =
+        type->layout == ARROW_LAYOUT_BITS ? count / 8 : count * type->width;
+    uint8_t *out =
+        add_arrow_buffer(array, is_copy ? cells->values : NULL, size);
 
-    if (out == NULL) {
-        return QRES_E_MEMORY;
+    if (out == NULL || is_copy) {
+        return out != NULL ? QRES_OK : QRES_E_MEMORY;
     }
-    for (uint64_t row = 0; row < count && !is_copy; row++) {
+    if (type->layout == ARROW_LAYOUT_SCALED && batch_is_time(type->kind) &&
+        type->width == sizeof(int64_t) &&
+        kernel_divide_exactly(cells->values, (size_t)count, type->factor,
+                              (void *)out)) {
+        return QRES_OK;
+    }
+    memset(out, 0, (size_t)size);
+    for (uint64_t row = 0; row < count; row++) {
         struct qres_cell value = arrow_value_at(cells, width, row);
 
         if (value.text != NULL && !store_arrow_value(type, value, row, out)) {
@@ -203,55 +215,23 @@ static int fill_sized_values(const struct arrow_type *type,
 
 /* ---- strings ------------------------------------------------------------ */
 
-/* Arrow requires UTF-8 of all but binary values. */
-static int put_arrow_string(const struct arrow_type *type,
-                            struct qres_cell value, struct qres_buffer *data) {
-    size_t used = data->size;
-
-    if (type->logical == QRES_LOGICAL_BINARY || value.text == NULL) {
-        return qres_buffer_put(data, value.text, value.size);
-    }
-    if (qres_buffer_put(data, NULL, WINDOWS_1252_BOUND(value.size)) != 0) {
-        return QRES_E_MEMORY;
-    }
-    data->size =
-        used + windows_1252_to_utf8(value.text, value.size, data->data + used);
-    return QRES_OK;
-}
-
-/* The string from `start` on; a short one is moved out of `data`. */
-static bool store_arrow_view(uint8_t *view, struct qres_buffer *data,
-                             size_t start) {
-    size_t size = data->size - start;
-    bool fits = data->size <= INT32_MAX;
-
-    (void)arrow_integer_store(view, 4, (int64_t)size);
-    if (size <= ARROW_INLINE_MAX) {
-        memcpy(view + 4, data->data + start, size);
-        data->size = start;
-    } else {
-        memcpy(view + 4, data->data + start, 4);
-        (void)arrow_integer_store(view + 12, 4, (int64_t)start);
-    }
-    return fits;
-}
-
-/* Whether the cells, with 64-bit offsets from 0, need no conversion. */
+/* Whether the bytes of the cells, from offset 0 on, need no conversion. */
 static bool are_arrow_strings(const struct arrow_type *type,
                               const struct qres_cells *cells, uint64_t count) {
     const int64_t *offsets = cells->offsets;
     struct qres_cell all;
     bool is_valid;
 
-    if (type->layout != ARROW_LAYOUT_OFFSETS ||
-        type->width != sizeof *offsets || count == 0 || offsets[0] != 0) {
+    if (count == 0 || offsets[0] != 0 ||
+        (type->width != sizeof *offsets && offsets[count] > INT32_MAX)) {
         return false;
     }
     all = (struct qres_cell){cells->values, (size_t)offsets[count]};
     if (batch_strings_size(cells, 0, count) != all.size) {
         return false; /* a null has text */
     }
-    if (text_ascii_size(all) == all.size) {
+    if (type->logical == QRES_LOGICAL_BINARY ||
+        text_ascii_size(all) == all.size) {
         return true;
     }
     is_valid = text_is_utf8(all);
@@ -261,44 +241,93 @@ static bool are_arrow_strings(const struct arrow_type *type,
     return is_valid;
 }
 
-static int copy_arrow_strings(const struct qres_cells *cells, uint64_t count,
-                              struct ArrowArray *array) {
-    return add_arrow_buffer(array, cells->offsets,
-                            (count + 1) * sizeof(int64_t)) != NULL &&
-                   add_arrow_buffer(array, cells->values,
-                                    (uint64_t)cells->offsets[count]) != NULL
-               ? QRES_OK
-               : QRES_E_MEMORY;
+/* `text` has ARROW_SLACK_SIZE more bytes, so that all moves have one size. */
+static void store_arrow_views(const int64_t *offsets, const uint8_t *text,
+                              uint64_t count, uint8_t *views) {
+    static const uint8_t masks[2 * ARROW_INLINE_MAX] = {
+        255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255};
+
+    for (uint64_t row = 0; row < count; row++) {
+        uint32_t view[4] = {(uint32_t)(offsets[row + 1] - offsets[row])};
+        uint32_t mask[3];
+
+        memcpy(view + 1, text + offsets[row], ARROW_INLINE_MAX);
+        if (view[0] <= ARROW_INLINE_MAX) {
+            memcpy(mask, masks + ARROW_INLINE_MAX - view[0], sizeof mask);
+            view[1] &= mask[0];
+            view[2] &= mask[1];
+            view[3] &= mask[2];
+        } else {
+            view[2] = 0; /* the number of the buffer */
+            view[3] = (uint32_t)offsets[row];
+        }
+        memcpy(views + row * sizeof view, view, sizeof view);
+    }
 }
 
-static int fill_arrow_strings(const struct arrow_type *type,
+static int copy_arrow_strings(const struct arrow_type *type,
                               const struct qres_cells *cells,
                               struct ArrowArray *array) {
     uint64_t count = (uint64_t)array->length;
+    const int64_t *offsets = cells->offsets;
+    bool is_wide = type->width == sizeof *offsets;
     bool has_views = type->layout == ARROW_LAYOUT_VIEWS;
-    uint8_t *out = add_arrow_buffer(array, NULL, (count + 1) * type->width);
-    struct qres_buffer data = {0};
-    int result = out != NULL ? qres_buffer_put(&data, "", 1) : QRES_E_MEMORY;
-    int64_t size;
+    void *out = add_arrow_buffer(array, is_wide ? offsets : NULL,
+                                 (count + !has_views) * type->width);
+    const uint8_t *text =
+        add_arrow_buffer(array, cells->values, (uint64_t)offsets[count]);
 
-    data.size = 0;
-    for (uint64_t row = 0; row < count && result == QRES_OK; row++) {
-        uint8_t *at = out + row * type->width;
-        size_t start = data.size;
-
-        result = put_arrow_string(type, arrow_value_at(cells, 0, row), &data);
-        if (result == QRES_OK &&
-            !(has_views ? store_arrow_view(at, &data, start)
-                        : arrow_integer_store(at + type->width, type->width,
-                                              (int64_t)data.size))) {
-            result = QRES_E_RANGE;
-        }
-    }
-    (void)adopt_arrow_buffer(array, data.data);
-    size = (int64_t)data.size;
-    if (has_views && add_arrow_buffer(array, &size, sizeof size) == NULL) {
+    if (out == NULL || text == NULL) {
         return QRES_E_MEMORY;
     }
+    if (has_views) {
+        store_arrow_views(offsets, text, count, out);
+        out = add_arrow_buffer(array, &offsets[count], sizeof *offsets);
+        return out != NULL ? QRES_OK : QRES_E_MEMORY;
+    }
+    for (uint64_t row = 0; !is_wide && row <= count; row++) {
+        ((int32_t *)out)[row] = (int32_t)offsets[row];
+    }
+    return QRES_OK;
+}
+
+/* Appends a string as UTF-8, which Arrow requires of all but binary values. */
+static int put_arrow_string(const struct arrow_type *type,
+                            struct qres_cell value, struct batch_column *out) {
+    struct qres_buffer *data = &out->values;
+    size_t used = data->size;
+
+    if (type->logical == QRES_LOGICAL_BINARY || value.text == NULL) {
+        RETURN_IF_ERROR(qres_buffer_put(data, value.text, value.size));
+    } else {
+        RETURN_IF_ERROR(
+            qres_buffer_put(data, NULL, WINDOWS_1252_BOUND(value.size)));
+        data->size = used + windows_1252_to_utf8(value.text, value.size,
+                                                 data->data + used);
+    }
+    return ARRAY_PUSH(&out->ends, (int64_t)data->size);
+}
+
+static int convert_arrow_strings(const struct arrow_type *type,
+                                 const struct qres_cells *cells,
+                                 struct ArrowArray *array) {
+    uint64_t count = (uint64_t)array->length;
+    struct batch_column clean = {0};
+    int result = batch_column_reset(&clean, QRES_TEXT);
+
+    for (uint64_t row = 0; row < count && result == QRES_OK; row++) {
+        result = put_arrow_string(type, arrow_value_at(cells, 0, row), &clean);
+    }
+    if (type->width != sizeof(int64_t) && clean.values.size > INT32_MAX) {
+        result = QRES_E_RANGE;
+    }
+    if (result == QRES_OK) {
+        result = copy_arrow_strings(
+            type,
+            &(struct qres_cells){clean.values.data, NULL, clean.ends.items},
+            array);
+    }
+    batch_column_free(&clean);
     return result;
 }
 
@@ -306,13 +335,13 @@ static int fill_arrow_strings(const struct arrow_type *type,
 
 int64_t arrow_array_count_nulls(const uint8_t *present, uint64_t count) {
     int64_t nulls = 0;
+    uint64_t row = 0;
 
-    for (uint64_t row = 0; present != NULL && row < count; row++) {
-        if (row % 8 == 0 && present[row / 8] == 0xff) {
-            row += 7;
-        } else {
-            nulls += !arrow_bit(present, row);
-        }
+    for (; present != NULL && count - row >= 64; row += 64) {
+        nulls += __builtin_popcountll(~qres_load64(present + row / 8));
+    }
+    for (; present != NULL && row < count; row++) {
+        nulls += !arrow_bit(present, row);
     }
     return nulls;
 }
@@ -320,7 +349,7 @@ int64_t arrow_array_count_nulls(const uint8_t *present, uint64_t count) {
 static bool add_arrow_validity(struct ArrowArray *array,
                                const uint8_t *present) {
     if (array->null_count == 0) {
-        (void)adopt_arrow_buffer(array, NULL);
+        (void)adopt_arrow_buffer(array, (struct qres_buffer){0});
         return true;
     }
     return add_arrow_buffer(array, present,
@@ -339,7 +368,7 @@ int arrow_array_adopt(struct qres_buffer *values, const uint8_t *present,
         qres_buffer_put(&empty, NULL, 1) != QRES_OK) {
         return QRES_E_MEMORY;
     }
-    (void)adopt_arrow_buffer(out, values->data);
+    (void)adopt_arrow_buffer(out, *values);
     *values = empty;
     values->size = 0;
     return QRES_OK;
@@ -358,11 +387,11 @@ int arrow_array_make(const struct arrow_type *type,
     if (!add_arrow_validity(out, cells->present)) {
         return QRES_E_MEMORY;
     }
-    if (are_arrow_strings(type, cells, count)) {
-        return copy_arrow_strings(cells, count, out);
+    if (type->layout != ARROW_LAYOUT_OFFSETS &&
+        type->layout != ARROW_LAYOUT_VIEWS) {
+        return fill_sized_values(type, cells, out);
     }
-    return type->layout == ARROW_LAYOUT_OFFSETS ||
-                   type->layout == ARROW_LAYOUT_VIEWS
-               ? fill_arrow_strings(type, cells, out)
-               : fill_sized_values(type, cells, out);
+    return are_arrow_strings(type, cells, count)
+               ? copy_arrow_strings(type, cells, out)
+               : convert_arrow_strings(type, cells, out);
 }

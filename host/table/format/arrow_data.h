@@ -326,6 +326,7 @@ int arrow_target_open(struct arrow_target *target, uint64_t kind,
 /*
  * Avoids what polars aborts on: metadata that is not UTF-8, dictionaries of
  * anything but strings, and decimal256, whose stored values fit decimal128.
+ * Strings become views, which polars would otherwise make of them.
  */
 void arrow_target_suit_polars(struct arrow_target *target);
 bool arrow_target_needs_inspection(const struct arrow_target *target);

@@ -307,16 +307,29 @@ static bool has_reserved_time(const struct qres_cells *cells, uint64_t count) {
     return false;
 }
 
+/* Whether large strings have valid offsets; converting names a faulty row. */
+static bool has_ordered_offsets(const int64_t *offsets, uint64_t count) {
+    bool is_ordered = offsets[0] >= 0;
+
+    for (uint64_t i = 0; i < count; i++) {
+        is_ordered &= offsets[i] <= offsets[i + 1];
+    }
+    return is_ordered;
+}
+
 bool arrow_source_borrow(const struct arrow_source *source,
                          const struct arrow_slice *slice,
                          struct qres_cells *cells) {
     const struct arrow_type *type = &source->type;
     const struct ArrowArray *array = slice->array;
     uint64_t first = slice->first + (uint64_t)array->offset;
+    bool has_offsets = type->layout == ARROW_LAYOUT_OFFSETS &&
+                       type->width == sizeof(int64_t) && slice->count != 0 &&
+                       array->buffers[2] != NULL;
     const uint8_t *present;
 
     if (source->has_dictionary || slice->parent_present != NULL ||
-        !arrow_type_is_verbatim(type)) {
+        !(has_offsets || arrow_type_is_verbatim(type))) {
         return false;
     }
     present = arrow_array_validity(array);
@@ -327,6 +340,11 @@ bool arrow_source_borrow(const struct arrow_source *source,
     *cells = (struct qres_cells){
         (const uint8_t *)array->buffers[1] + first * type->width,
         present != NULL ? present + first / 8 : NULL, NULL};
+    if (has_offsets) {
+        cells->offsets = cells->values;
+        cells->values = array->buffers[2];
+        return has_ordered_offsets(cells->offsets, slice->count);
+    }
     return !batch_is_time(type->kind) ||
            !has_reserved_time(cells, slice->count);
 }

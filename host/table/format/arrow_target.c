@@ -137,6 +137,9 @@ void arrow_target_suit_polars(struct arrow_target *target) {
     if (target->kind != QRES_TEXT ||
         target->logical.type != QRES_LOGICAL_PLAIN) {
         target->logical.categories = NULL;
+    } else if (target->logical.categories == NULL &&
+               target->type.layout == ARROW_LAYOUT_OFFSETS) {
+        (void)adopt_arrow_format(target, "vu", QRES_LOGICAL_PLAIN);
     }
     if (target->type.logical == QRES_LOGICAL_DECIMAL &&
         target->type.width == 32) {
