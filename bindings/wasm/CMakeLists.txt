@@ -114,7 +114,7 @@ endforeach()
 list(FILTER sources EXCLUDE REGEX "/(append_job|append_lock|typed_append|typed_import|appender[a-z_]*|folder|dir_list|\
 [a-z]*_windows|files_compress|telemetry_udp|udp_peer|assemble|disassemble|autoencoder|\
 bottleneck_gene|fit|fleet|trainer|sensors_door|watch_fill|decode_ahead|threes|\
-arrow_[a-z]*|files_arrow|prefetch|[a-z]*_scan|scan_[a-z]*|files_statistics|\
+arrow_[a-z]*|files_arrow|prefetch|[a-z]*_scan|scan_[a-z]*|files_statistics|group_cache|\
 lock_wait|batch_filter|page_directory|page_fetch|state_file|program_posix|anomaly_[a-z]*)\\.c$")
 add_wasm_objects(host_objects host ${sources} c/no_files.c
   port/no_decode_ahead.c)

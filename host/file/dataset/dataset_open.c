@@ -467,6 +467,7 @@ static int keep_or_close(struct dataset_loader *loader, size_t index) {
     dataset_mute(&file->open->options);
     if (size <= loader->cache_size) {
         loader->cache_size -= size;
+        file->open->is_one_of_many = dataset->files.count > DATASET_OPEN_MAX;
         return QRES_OK;
     }
     /* The last files stay open, because a recorder may change them. */

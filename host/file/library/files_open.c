@@ -229,7 +229,7 @@ static int convert(struct qres_file *file, struct input *in,
                  .out = &file->kept,
                  .progress = {file->options.progress, file->options.context},
                  .column_types = file->hints.column_types,
-                 .level = QRES_LEVEL_FAST,
+                 .level = QRES_LEVEL_QUICK,
                  .refuses_long_rows = file->is_foreign && file->has_new_rows,
                  .no_check = true}};
     struct qres_threads *threads = NULL;
@@ -766,6 +766,9 @@ void qres_file_close(struct qres_file *file) {
     }
     if (NATIVE_ONLY(file->has_directory)) {
         page_directory_free(&file->directory);
+    }
+    if (NATIVE_ONLY(true)) {
+        group_cache_free(atomic_load(&file->cache));
     }
     files_details_free(file->details);
     output_close(&file->kept);

@@ -36,6 +36,17 @@ static uint64_t memory_of(const struct qres_rows *rows) {
     return sum;
 }
 
+static int read_next_group(struct qres_rows *rows) {
+    int result = NATIVE_ONLY(true) ? group_cache_read(rows) : QRES_E_FOUND;
+
+    if (result != QRES_E_FOUND) {
+        return result;
+    }
+    RETURN_IF_ERROR(printer_next(&rows->printer, &rows->more, &rows->fault));
+    return rows->printer.group_rows != 0 ? files_rows_take_group(rows)
+                                         : QRES_OK;
+}
+
 /* The next group; one that fails half way gives no rows. */
 static int gather(struct qres_rows *rows) {
     const struct qres_options *options = &rows->file->options;
@@ -46,12 +57,8 @@ static int gather(struct qres_rows *rows) {
     if (result != QRES_OK) {
         return result;
     }
-    result = NATIVE_ONLY(rows->scan != NULL)
-                 ? files_scan_next(rows)
-                 : printer_next(&rows->printer, &rows->more, &rows->fault);
-    if (result == QRES_OK && rows->printer.group_rows != 0) {
-        result = files_rows_take_group(rows);
-    }
+    result = NATIVE_ONLY(rows->scan != NULL) ? files_scan_next(rows)
+                                             : read_next_group(rows);
     if (result == QRES_OK && memory_of(rows) > options->memory_max) {
         result = fault_set(&rows->fault, QRES_E_LIMIT,
                            "a batch exceeds memory_max (%llu bytes); raise the "

@@ -59,6 +59,7 @@ struct files_preamble {
 #define FILES_PARTIAL        "the result is partial" /* ends such a notice */
 
 struct files_details;
+struct group_cache;
 struct header_cache;
 
 struct qres_file {
@@ -81,6 +82,7 @@ struct qres_file {
     struct platform_mutex lock;   /* of what follows, and of `qres` if a pipe */
     bool is_foreign;              /* the input is not a .qres file */
     bool has_new_rows;            /* see files_open_new_rows */
+    bool is_one_of_many; /* in memory, and so keeps no decoded row group */
     bool is_converted;
     bool has_inferred_times;
     bool keeps_timestamps; /* see files_types.c */
@@ -92,6 +94,7 @@ struct qres_file {
     struct time_columns inferred_times; /* see typed_infer_times */
     bool has_directory;                 /* see files_directory */
     struct page_directory directory;
+    _Atomic(struct group_cache *) cache; /* NULL while a read has it */
     bool has_printer;
     struct print_job job;
     struct qres_counts counts;
