@@ -121,6 +121,24 @@ static uint32_t checksum_layout_column(uint32_t sum,
                                 type->origin);
 }
 
+/*
+ * Leaves out the bounds of a RangeIndex of pandas, in the note of a frame or of
+ * an Arrow table. They differ in each file, and only the first file's are used.
+ */
+static uint32_t checksum_layout_note(uint32_t sum, const char *note) {
+    const char *range = strstr(note, "{\"range\":[");
+    const char *end;
+
+    if (range == NULL) {
+        range = strstr(note, "[{\"kind\": \"range\"");
+    }
+    end = range != NULL ? strchr(range, '}') : NULL;
+    if (end != NULL) {
+        sum = qres_crc32c(sum, (const uint8_t *)note, (size_t)(range - note));
+    }
+    return checksum_layout_text(sum, end != NULL ? end : note);
+}
+
 uint32_t dataset_checksum_layout(const struct qres_file *file) {
     const uint8_t flags[] = {(uint8_t)file->printer.source.kind,
                              file->info.row_count != 0,
@@ -130,7 +148,8 @@ uint32_t dataset_checksum_layout(const struct qres_file *file) {
     for (uint64_t i = 0; i < file->info.field_count; i++) {
         sum = checksum_layout_column(sum, &file->fields[i], &file->types[i]);
     }
-    return checksum_layout_text(sum, file->info.note);
+    return file->info.note != NULL ? checksum_layout_note(sum, file->info.note)
+                                   : sum;
 }
 
 /* ---- rewritten files ---------------------------------------------------- */
