@@ -60,11 +60,16 @@ void scan_reader_close(struct scan_reader *);
 struct owned_column { struct qres_cells cells; ...; };
 struct owned_column *scan_reader_take(struct scan_reader *, uint32_t column);
 void owned_column_free(struct owned_column *);
+struct qres_buffer { uint8_t *data; size_t size; ...; };
+int scan_describe_fields(const struct qres_field *, const struct qres_logical *,
+                         size_t count, struct qres_buffer *);
 int64_t scan_number_strings(const struct qres_cells *, size_t count, int64_t *codes,
                             int64_t *firsts);
 int files_arrow(const struct scan_source *, const struct qres_selection *,
                 const struct arrow_request *, const char *note,
                 struct ArrowArrayStream *, struct qres_error *);
+void batch_pool_enable(void);
+_Bool kernel_divide_exactly(const int64_t *, size_t, int64_t, int64_t *out);
 int platform_sync_directory(const char *path);
 size_t recorded_name_size(const char *path);
 _Bool recorded_is_absent(const char *path);
@@ -174,6 +179,7 @@ struct files_numbers {
 struct files_numbers files_numbers_of(const struct qres_file *, uint32_t field);
 void files_read_as_text(struct qres_file *file, uint32_t field);
 struct qres_cell { const uint8_t *text; size_t size; };
+size_t text_ascii_size(struct qres_cell);
 _Bool qres_meaning_is_null_marker(struct qres_cell);
 int files_compress_in_tree(const char *, const char *, const struct qres_compression *,
                            const struct qres_options *, struct qres_compressed *,

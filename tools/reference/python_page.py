@@ -53,7 +53,8 @@ def public_names(root: Path) -> Iterator[tuple[str, str, Definition]]:
     """Yields the section, the qualified name and the definition of each name."""
     body = parse(root, "__init__").body
     origins = {alias.asname or alias.name: (node.module or "", alias.name)
-               for node in body if isinstance(node, ast.ImportFrom)
+               for node in ast.walk(parse(root, "__init__"))
+               if isinstance(node, ast.ImportFrom)
                for alias in node.names}
     exported = next(ast.literal_eval(node.value) for node in body
                     if isinstance(node, ast.Assign)

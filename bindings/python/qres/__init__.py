@@ -7,46 +7,52 @@
     weights = qres.Swarm("http://localhost:7380").average(weights)
 """
 
-from ._native import ffi as _ffi
-from ._native import lib as _lib
-from .anomaly_detection import Anomalies, Anomaly, AnomalyEvent, anomalies
-from .arrays import compress, decompress
-from .block_sums import ClassSums, class_sums
-from .converting import Converted, convert
-from .dask_frames import read_dask
-from .dask_writing import to_qres
-from .duckdb_connection import connect_duckdb, duckdb_extension
-from .errors import (
-                     ColumnError,
-                     DataError,
-                     FileError,
-                     FileTakenError,
-                     MissingFileError,
-                     Notice,
-                     QresError,
-                     SpaceError,
-                     SwarmAccessError,
-                     SwarmConnectionError,
-                     SwarmTimeoutError,
-                     UsageError,
-)
-from .fields import Field
-from .flower_training import FlowerResult, FlowerStep, train_flower
-from .merging import Change, Merged, history, merge
-from .polars_scan import scan_polars
-from .swarm_client import Swarm
-from .swarm_results import SwarmEvaluation, SwarmHistoryEntry, SwarmModel, SwarmPolicy
-from .tables import Rows, Table
-from .tables import open_table as open
-from .watching import Event, Watched, watch
-from .weights import load_weights, save_weights
-from .writing import append, sink_polars, write
+import importlib as _importlib
+import typing as _typing
 
-__version__: str = _ffi.string(_lib.QRES_VERSION_TEXT).decode()
+if _typing.TYPE_CHECKING:
+    from .anomaly_detection import Anomalies, Anomaly, AnomalyEvent, anomalies
+    from .arrays import compress, decompress
+    from .block_sums import ClassSums, class_sums
+    from .converting import Converted, convert
+    from .dask_frames import read_dask
+    from .dask_writing import to_qres
+    from .duckdb_connection import connect_duckdb, duckdb_extension
+    from .errors import (
+        ColumnError,
+        DataError,
+        FileError,
+        FileTakenError,
+        MissingFileError,
+        Notice,
+        QresError,
+        SpaceError,
+        SwarmAccessError,
+        SwarmConnectionError,
+        SwarmTimeoutError,
+        UsageError,
+    )
+    from .fields import Field
+    from .flower_training import FlowerResult, FlowerStep, train_flower
+    from .merging import Change, Merged, history, merge
+    from .polars_scan import scan_polars
+    from .swarm_client import Swarm
+    from .swarm_results import (
+        SwarmEvaluation,
+        SwarmHistoryEntry,
+        SwarmModel,
+        SwarmPolicy,
+    )
+    from .tables import Rows, Table
+    from .tables import open_table as open
+    from .watching import Event, Watched, watch
+    from .weights import load_weights, save_weights
+    from .writing import append, sink_polars, write
 
-# The names under which QRES was published.
-compress_adaptive = compress
-decompress_adaptive = decompress
+    __version__: str
+    # The names under which QRES was published.
+    compress_adaptive = compress
+    decompress_adaptive = decompress
 
 __all__ = [
     "Anomalies", "Anomaly", "AnomalyEvent", "Change", "ClassSums", "ColumnError",
@@ -59,3 +65,51 @@ __all__ = [
     "decompress", "decompress_adaptive", "duckdb_extension", "history", "load_weights",
     "merge", "open", "read_dask", "save_weights", "scan_polars", "sink_polars",
     "to_qres", "train_flower", "watch", "write"]
+
+# The same by module, for use at run time.
+_EXPORTS = {
+    "anomaly_detection": "Anomalies Anomaly AnomalyEvent anomalies",
+    "arrays": "compress compress_adaptive decompress decompress_adaptive",
+    "block_sums": "ClassSums class_sums",
+    "calls": "__version__",
+    "converting": "Converted convert",
+    "dask_frames": "read_dask",
+    "dask_writing": "to_qres",
+    "duckdb_connection": "connect_duckdb duckdb_extension",
+    "errors": "ColumnError DataError FileError FileTakenError MissingFileError Notice "
+              "QresError SpaceError SwarmAccessError SwarmConnectionError "
+              "SwarmTimeoutError UsageError",
+    "fields": "Field",
+    "flower_training": "FlowerResult FlowerStep train_flower",
+    "merging": "Change Merged history merge",
+    "polars_scan": "scan_polars",
+    "swarm_client": "Swarm",
+    "swarm_results": "SwarmEvaluation SwarmHistoryEntry SwarmModel SwarmPolicy",
+    "tables": "Rows Table open",
+    "watching": "Event Watched watch",
+    "weights": "load_weights save_weights",
+    "writing": "append sink_polars write",
+}
+_ALIASES = {"compress_adaptive": "compress", "decompress_adaptive": "decompress",
+            "open": "open_table", "__version__": "VERSION"}
+
+
+def _load(name: str) -> object:
+    """Imports a module on first use, because most programs need few of them."""
+    module = next((one for one in _EXPORTS if name in _EXPORTS[one].split()), None)
+    if module is not None:
+        globals()[name] = getattr(_importlib.import_module(f"qres.{module}"),
+                                  _ALIASES.get(name, name))
+    elif name in _EXPORTS:
+        _importlib.import_module(f"qres.{name}")
+    else:
+        raise AttributeError(f"module 'qres' has no attribute {name!r}")
+    return globals()[name]
+
+
+def __dir__() -> list[str]:
+    return sorted({*globals(), *__all__, "__version__"})
+
+
+if not _typing.TYPE_CHECKING:  # which would then accept any name
+    __getattr__ = _load

@@ -5,13 +5,11 @@ exception there, such as that of Ctrl-C, ends its work and is raised where the c
 made.
 """
 
-import contextlib
 import os
 import sys
 import threading
 import time
 import warnings
-from collections.abc import Iterator
 from typing import Any, Callable, Optional, Union
 from unicodedata import east_asian_width
 
@@ -22,6 +20,7 @@ from .names import decode
 Progress = Callable[[int, int], Any]
 """Called with the work done and the total, which is 0 if it is unknown."""
 
+VERSION: str = ffi.string(lib.QRES_VERSION_TEXT).decode()
 SHOW_AFTER = 2.0  # seconds of work
 PROCESSORS = os.cpu_count() or 1
 
@@ -146,23 +145,25 @@ class Calls:
         self.keep.append(hints)
         return hints
 
-    @contextlib.contextmanager
-    def raising(self) -> Iterator[None]:
-        """Raises the exception of a callback at the end, instead of any other."""
+    def __enter__(self) -> None:
+        self.waiting.append(threading.get_ident())
+
+    def __exit__(self, *_: object) -> None:
+        """Raises the exception of a callback in the block, instead of any other."""
         thread = threading.get_ident()
-        self.waiting.append(thread)
-        try:
-            yield
-        finally:
-            self.waiting.remove(thread)
-            raised = _raised_in_wait.pop(thread, self.raised.pop(thread, None))
-            if raised is not None:
-                raise raised from None
+        self.waiting.remove(thread)
+        raised = _raised_in_wait.pop(thread, self.raised.pop(thread, None))
+        if raised is not None:
+            raise raised from None
+
+    def raising(self) -> "Calls":
+        """The context for a call that may call back."""
+        return self
 
     def run(self, function: Any, *arguments: Any) -> None:
         """Calls a function whose last argument is the error."""
         error = ffi.new("struct qres_error *")
-        with self.raising():
+        with self:
             code = function(*arguments, error)
             if self.line is not None:
                 self.line.end()
@@ -241,5 +242,6 @@ def on_write(context: Any, data: Any, size: int) -> int:
 ffi.def_extern()(on_notice)
 ffi.def_extern(error=1, onerror=_keep_raised_in_wait)(on_lock_wait)
 lib.lock_wait_poll_with(lib.on_lock_wait)
+lib.batch_pool_enable()
 for _function in (on_progress, on_write):
     ffi.def_extern(error=1, onerror=_keep_raised)(_function)

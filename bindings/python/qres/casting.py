@@ -6,6 +6,7 @@ from typing import Any, Optional, Union
 import numpy as np
 from numpy.typing import NDArray
 
+from ._native import ffi, lib
 from .errors import DataError
 
 Array = NDArray[Any]
@@ -97,20 +98,15 @@ def cast_times(values: Array, dtype: "np.dtype[Any]") -> Optional[Array]:
     old, new = (TICKS.get(np.datetime_data(one)) for one in (values.dtype, dtype))
     if old is None or new is None or old == new or not values.size:
         return cast_exactly(values, dtype)
-    counts, nulls = values.view("i8"), np.isnat(values)
-    if nulls.any():
-        counts = np.where(nulls, 0, counts)
-    if old > new:
-        if max(-int(counts.min()), int(counts.max())) * (old // new) >= 1 << 63:
-            return None
-        cast = counts * (old // new)
-    else:
-        cast = counts // (new // old)
-        if not np.array_equal(cast * (new // old), counts):
-            return None
-    cast[nulls] = np.iinfo("i8").min
-    found: Array = cast.view(dtype)
-    return found
+    if old < new:
+        cast = np.empty(len(values), dtype)
+        source, out = (ffi.from_buffer("int64_t[]", np.require(one, None, "CA").view("i8"))
+                       for one in (values, cast))
+        is_exact = lib.kernel_divide_exactly(source, len(cast), new // old, out)
+        return cast if is_exact else None
+    counts = values.view("i8")[~np.isnat(values)]
+    reach = max(-int(counts.min(initial=0)), int(counts.max(initial=0)))
+    return values.astype(dtype) if reach * (old // new) < 1 << 63 else None
 
 
 def round_float16(array: Array, bound: float) -> Array:

@@ -16,16 +16,12 @@ from .casting import null_array, null_mask
 from .errors import SpaceError, UsageError
 from .logical import Logical, fill_logical, logical_dtype
 
-DTYPES: dict[int, str] = {
-    lib.QRES_F64: "f8", lib.QRES_F32: "f4",
-    lib.QRES_I8: "i1", lib.QRES_I16: "i2",
-    lib.QRES_I32: "i4", lib.QRES_I64: "i8",
-    lib.QRES_U8: "u1", lib.QRES_U16: "u2",
-    lib.QRES_U32: "u4", lib.QRES_U64: "u8",
-    lib.QRES_TEXT: "O",
-    lib.QRES_TIME: "M8[ns]", lib.QRES_TIME_US: "M8[us]",
-}
-KINDS = {np.dtype(name): kind for kind, name in DTYPES.items()}
+DTYPES: dict[int, "np.dtype[Any]"] = {kind: np.dtype(name) for kind, name in {
+    lib.QRES_F64: "f8", lib.QRES_F32: "f4", lib.QRES_TEXT: "O",
+    lib.QRES_I8: "i1", lib.QRES_I16: "i2", lib.QRES_I32: "i4", lib.QRES_I64: "i8",
+    lib.QRES_U8: "u1", lib.QRES_U16: "u2", lib.QRES_U32: "u4", lib.QRES_U64: "u8",
+    lib.QRES_TIME: "M8[ns]", lib.QRES_TIME_US: "M8[us]"}.items()}
+KINDS = {dtype: kind for kind, dtype in DTYPES.items()}
 NUMPY_UNIT = re.compile(
     r"numpy:((?:datetime|timedelta)64\[\d*(?:[YMWDhms]|[munpfa]s)])")
 
@@ -57,8 +53,9 @@ def view_of(column: Any, pointer: Any, size: int) -> Any:
 class Gathered:
     """A column while its batches come."""
 
-    def __init__(self, kind: int, rows: int, logical: Logical) -> None:
-        self.dtype = np.dtype(DTYPES[kind])
+    def __init__(self, kind: int, rows: int, logical: Logical,
+                 has_mask: bool = True) -> None:
+        self.dtype, self.has_mask = DTYPES[kind], has_mask
         self.is_binary = logical.type == "binary"
         self.expected = rows
         self.values = np.empty(0, self.dtype)
@@ -90,7 +87,7 @@ class Gathered:
 
     def take_nulls(self, cells: Any, rows: int) -> None:
         begin, end = self.count, self.count + rows
-        if cells.present:
+        if self.has_mask and cells.present:
             if self.missing is None:
                 self.missing = np.zeros(len(self.values), bool)
             bits = np.frombuffer(ffi.buffer(cells.present, (rows + 7) // 8),
@@ -155,7 +152,7 @@ def to_arrow_chunk(pyarrow: Any, column: Any, rows: int) -> Any:
                                      (cells.offsets, 8 * (rows + 1)),
                                      (cells.values, cells.offsets[rows]))]
     chunk = pyarrow.Array.from_buffers(pyarrow.large_string(), rows, buffers)
-    if np.frombuffer(buffers[2] or b"\0", "u1").max() >= 0x80:
+    if lib.text_ascii_size((cells.values, cells.offsets[rows])) < cells.offsets[rows]:
         chunk.validate(full=True)
     return chunk
 

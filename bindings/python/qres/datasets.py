@@ -22,8 +22,8 @@ from .casting import Array, concatenate, masked_nulls
 from .categories import common_order
 from .columns import Column, Lent
 from .errors import DataError
-from .fields import Field, read_categories, with_dtype
-from .logical import Logical, read_logical
+from .fields import Field, describe_fields, read_categories, with_dtype
+from .logical import Logical
 from .notes import Note
 from .sources import Source
 from .table_files import Choice, File, Reader, RowGroup, portable_options
@@ -238,7 +238,7 @@ class Dataset(Reader):
                     field = file.fields[place]
                     kind = file.kinds[field.name]
                     columns.append(FileColumn(
-                        field, kind, read_categories(kind, types[place], file.note),
+                        field, kind, read_categories(kind, field.logical, types[place]),
                         file.note, place, bool(file.open_ended)))
             if index == members[0]:
                 count = file.note.index
@@ -325,8 +325,8 @@ class Dataset(Reader):
 
     def describe(self, members: list[int]) -> None:
         info = lib.qres_dataset_describe(self.handle)
-        self.schema = [(ffi.string(info.fields[i].name), info.fields[i].kind,
-                        read_logical(info.types[i])) for i in range(info.field_count)]
+        self.schema = [(name, one.kind, one.logical)
+                       for name, one in zip(*describe_fields(info, info.types))]
         found = self.survey(members)
         for columns in found:
             self.add_note(columns)
@@ -408,7 +408,8 @@ class Dataset(Reader):
                 for name in parts}
             own = {name: file.fields[i].name for name, i in places.items() if i >= 0}
             found = file.read(replace(choice, names=list(own.values()), for_arrow=(),
-                                      first=first - start, end=end - start))
+                                      unmasked=(), first=first - start,
+                                      end=end - start))
             for name, part in parts.items():
                 part.append(found[own[name]] if name in own else masked_nulls(
                     self.count(replace(choice, first=first, end=end)), part[0].dtype))

@@ -1,15 +1,18 @@
 """fields.py: the columns of a file: names, types, units, zones and categories."""
 
 import dataclasses
+import functools
 from dataclasses import dataclass, replace
-from typing import Any, Optional
+from typing import Any, NamedTuple, Optional
 
 import numpy as np
 
-from .calls import name_of, text_of
+from ._native import ffi, lib
 from .casting import Array
 from .columns import DTYPES, Column, Gathered, flavored_dtype
-from .logical import Logical, decode_values, read_logical
+from .errors import SpaceError
+from .logical import TIME_UNITS, TYPES, Logical, decode_values
+from .names import decode
 from .notes import Note, numpy_type, spec_zone
 from .values import as_objects, from_logical
 from .zones import portable_zone
@@ -38,24 +41,55 @@ class Field:
     categories: Optional[Array] = dataclasses.field(default=None, compare=False)
 
 
-def read_categories(kind: int, types: Any, note: Note) -> Optional[Array]:
+class Stored(NamedTuple):
+    """A column as the library describes it, apart from its name."""
+
+    kind: int
+    unit: Optional[str]
+    zone: Optional[str]
+    logical: Logical
+    has_categories: bool
+
+
+@functools.lru_cache(maxsize=256)  # most columns are alike
+def parse_stored(unit: bytes, zone: bytes, origin: bytes, codes: bytes) -> Stored:
+    kind, code, time_unit, precision, scale, *flags = map(int, codes.split())
+    has_nan, is_ordered, has_origin, has_categories = map(bool, flags)
+    logical = Logical(TYPES.get(code, "plain"), TIME_UNITS.get(time_unit), precision,
+                      scale, has_nan, is_ordered,
+                      origin.decode("utf-8", "replace") if has_origin else None)
+    return Stored(kind, decode(unit) or None, zone.decode("utf-8", "replace") or None,
+                  logical, has_categories)
+
+
+def describe_fields(info: Any, types: Any) -> tuple[list[bytes], list[Stored]]:
+    """The names and types of a struct qres_info or qres_dataset_info."""
+    out = ffi.new("struct qres_buffer *")
+    has_failed = lib.scan_describe_fields(info.fields, types, info.field_count, out)
+    parts = ffi.buffer(out.data, out.size)[:].split(b"\0")[:-1]
+    lib.free(out.data)
+    if has_failed:
+        raise SpaceError("out of memory while reading the columns")
+    return parts[::5], list(map(parse_stored, *(parts[i::5] for i in range(1, 5))))
+
+
+def read_categories(kind: int, logical: Logical, types: Any) -> Optional[Array]:
     """The stored values of the categories in a struct qres_logical."""
     if not types.categories:
         return None
-    listed = Gathered(kind, types.category_count, read_logical(types))
+    listed = Gathered(kind, types.category_count, logical)
     if types.category_count:
         listed.take(types.categories[0], types.category_count)
     return listed.array()
 
 
-def read_field(name: str, source: Any, types: Any, note: Note, place: int) -> Field:
-    """From a struct qres_field and its struct qres_logical."""
-    logical = read_logical(types)
-    dtype = flavored_dtype(np.dtype(DTYPES[source.kind]), logical, note.flavors[place])
-    listed = read_categories(source.kind, types, note)
-    categories = None if listed is None else decode_values(listed, logical, dtype)
-    field = Field(name, dtype, name_of(source.unit) or None,
-                  text_of(source.zone) or None, logical, categories)
+def read_field(name: str, stored: Stored, types: Any, note: Note, place: int) -> Field:
+    """`types` has the struct qres_logical of each column."""
+    kind, unit, zone, logical, has_categories = stored
+    dtype = flavored_dtype(DTYPES[kind], logical, note.flavors[place])
+    listed = read_categories(kind, logical, types[place]) if has_categories else None
+    field = Field(name, dtype, unit, zone, logical,
+                  None if listed is None else decode_values(listed, logical, dtype))
     spec = note.specs[place]
     return with_spec(field, spec, note.categories.get(place)) if spec else field
 

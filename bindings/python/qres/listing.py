@@ -4,8 +4,6 @@ import atexit
 import contextlib
 import os
 import re
-import shutil
-import tempfile
 from collections.abc import Iterable, Iterator
 from typing import Union
 
@@ -32,6 +30,8 @@ def local_name(url: str, is_pattern: bool = False) -> str:
 @contextlib.contextmanager
 def scratch_directory() -> Iterator[str]:
     """Windows may keep it while a file is open, as it is during an exception."""
+    import shutil  # these take as long to import as most of this package
+    import tempfile
     path = tempfile.mkdtemp(prefix="qres-")
     try:
         yield with_slashes(path)

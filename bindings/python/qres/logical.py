@@ -5,13 +5,12 @@ into what a column's logical type means: Booleans, dates, durations or decimals.
 """
 
 import decimal
-import functools
 from dataclasses import dataclass
 from typing import Any, Optional
 
 import numpy as np
 
-from ._native import ffi, lib
+from ._native import lib
 from .casting import Array, cast_exactly, cast_times
 
 TYPES: dict[int, str] = {
@@ -52,18 +51,6 @@ class Logical:
     has_nan: bool = False
     is_ordered: bool = False
     origin: Optional[str] = None
-
-
-make_logical = functools.lru_cache(maxsize=256)(Logical)  # most columns are alike
-
-
-def read_logical(source: Any) -> Logical:
-    """From a struct qres_logical."""
-    origin = ffi.string(source.origin) if source.origin else None
-    return make_logical(
-        TYPES.get(source.type, "plain"), TIME_UNITS.get(source.time_unit),
-        source.precision, source.scale, bool(source.has_nan), bool(source.is_ordered),
-        None if origin is None else origin.decode("utf-8", "replace"))
 
 
 def fill_logical(target: Any, logical: Logical) -> None:

@@ -28,6 +28,7 @@ from .values import as_objects
 from .zones import make_zone
 
 BLOCKS_MAX = 100  # pandas warns of fragmentation above this
+NAIVE_TIMES = {np.dtype(f"M8[{unit}]") for unit in ("s", "ms", "us", "ns")}
 
 
 def with_nulls(pandas: Any, objects: Array, array: Array, flavor: str) -> Any:
@@ -175,8 +176,8 @@ def to_values(pandas: Any, array: Array, field: Field, flavor: str,
     kind = array.dtype.kind
     if not flavor and field.categories is None and (
             kind == "f" or kind in "biu" and not np.ma.is_masked(array)
-            or kind == "M" and field.zone is None):
-        return np.ma.getdata(array)
+            or array.dtype in NAIVE_TIMES and field.zone is None):
+        return np.asarray(array)
     return to_column(pandas, array, field, flavor, traits)
 
 
@@ -222,6 +223,24 @@ def column_index(pandas: Any, labels: list[Any], note: Note) -> Any:
     return index
 
 
+def make_frame(pandas: Any, columns: list[Any], count: int, header: Any) -> Any:
+    """The constructor examines each column, which takes as long as decoding it."""
+    index = pandas.RangeIndex(count)
+    if len(columns) > BLOCKS_MAX or pandas.__version__.startswith("2."):
+        frame = pandas.DataFrame(dict(enumerate(columns)), index,
+                                 copy=len(columns) > BLOCKS_MAX)
+        frame.columns = header
+        return frame
+    from pandas.api.internals import create_dataframe_from_blocks
+    blocks = []
+    for one, place in zip(columns, np.arange(len(columns))[:, None]):
+        if isinstance(one, pandas.Series):
+            is_numpy = isinstance(one.dtype, np.dtype)
+            one = np.asarray(one.array) if is_numpy else one.array
+        blocks.append((one[None] if isinstance(one, np.ndarray) else one, place))
+    return create_dataframe_from_blocks(blocks, index, header)
+
+
 def to_pandas(arrays: dict[str, Any], fields: list[Field], note: Note,
               string_dtypes: dict[str, Any]) -> Any:
     """A frame that owns the arrays; with its index, if it had one.
@@ -237,10 +256,8 @@ def to_pandas(arrays: dict[str, Any], fields: list[Field], note: Note,
               if isinstance(array, ArrowStrings) else
               to_values(pandas, array, field, flavor, traits)
               for _, array, field, flavor, traits in parts[note.index:]]
-    frame = pandas.DataFrame(
-        dict(enumerate(series)), copy=len(series) > BLOCKS_MAX,
-        index=pandas.RangeIndex(len(parts[0][1]) if parts else 0))
-    frame.columns = column_index(pandas, labels[note.index:], note)
+    frame = make_frame(pandas, series, len(parts[0][1]) if parts else 0,
+                       column_index(pandas, labels[note.index:], note))
     if note.index > 1 or note.index and note.is_multi:
         codes, levels = zip(*(to_level(*part) for part in parts[:note.index]))
         frame.index = pandas.MultiIndex(levels, codes, names=labels[:note.index])

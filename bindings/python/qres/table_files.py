@@ -19,7 +19,7 @@ from .arrow_pandas import stored_index
 from .calls import Calls, Progress, text_of
 from .columns import DTYPES, Column, Gathered, GatheredForArrow
 from .errors import DataError
-from .fields import Field, read_field
+from .fields import Field, describe_fields, read_field
 from .listing import PathLike
 from .logical import Logical, decode_values
 from .names import listed_names
@@ -40,6 +40,7 @@ class Choice:
     as_text: bool = False
     clauses: tuple[Clause, ...] = ()  # see pushdown.py
     for_arrow: Collection[str] = ()  # columns that may be returned as ArrowStrings
+    unmasked: Collection[str] = ()  # columns whose nulls may be plain NaN or NaT
 
 
 def is_null_marker(text: str) -> bool:
@@ -126,16 +127,18 @@ class Reader(abc.ABC):
 
     def read_fields(self, info: Any, types: Any) -> None:
         """From a struct qres_info or qres_dataset_info, once the note is known."""
-        fields = list(info.fields[0:info.field_count])
-        stored = [ffi.string(field.name) for field in fields]
+        stored, described = describe_fields(info, types)
+        for i, one in enumerate(described):  # Arrow allows empty and repeated names
+            if (name := origin_item(one.logical.origin, "name")) is not None:
+                self.note.names.setdefault(i, name)
         names = self.stored = [one.decode("utf-8", "surrogateescape") for one in stored]
         self.places = {name: i for i, name in enumerate(names)}
         if self.note.names or len(self.places) < len(names) or not (
                 "".join(names).isprintable()):  # surrogates are not
             names = listed_names(stored, self.note.names)
             self.places.update({name: i for i, name in enumerate(names)})
-        self.kinds = {name: field.kind for name, field in zip(names, fields)}
-        self.fields = [read_field(name, fields[i], types[i], self.note, i)
+        self.kinds = {name: one.kind for name, one in zip(names, described)}
+        self.fields = [read_field(name, described[i], types, self.note, i)
                        for i, name in enumerate(names)]
 
     def lend(self, choice: Choice, keep: list[Any]) -> Any:
@@ -220,7 +223,8 @@ class Reader(abc.ABC):
         count = 0 if is_filtered else max(end - choice.first, 0)
         fields = list(map(self.field, choice.names))
         columns = [(GatheredForArrow if field.name in choice.for_arrow else Gathered)(
-            self.kinds[field.name], count, field.logical)
+            self.kinds[field.name], count, field.logical,
+            field.name not in choice.unmasked)
             for field in fields]
         if end > choice.first and columns:
             self.gather(choice, columns)
@@ -234,14 +238,14 @@ class Reader(abc.ABC):
                 else decode_values(array, field.logical, field.dtype))
         return arrays
 
-    def string_flavors(self, names: Sequence[str]) -> dict[str, str]:
-        """The flavors of the columns that are plain strings, apart from an index."""
-        return {name: self.note.flavors[place] for name in names
-                if self.kinds[name] == lib.QRES_TEXT
-                and (place := self.places[name]) >= self.note.index
+    def plain_flavors(self, names: Sequence[str], *kinds: int) -> dict[str, str]:
+        """Of the columns of these kinds without a logical type, apart from an index."""
+        note = self.note
+        return {name: note.flavors[place] for name in names
+                if self.kinds[name] in kinds
+                and (place := self.places[name]) >= note.index
                 and self.fields[place].logical.type == "plain"
-                and self.fields[place].categories is None
-                and not self.note.specs[place]}
+                and self.fields[place].categories is None and not note.specs[place]}
 
     def text(self, name: str) -> np.ndarray:
         column = Gathered(lib.QRES_TEXT, self.row_count, Logical())
@@ -328,9 +332,8 @@ class File(Reader):
             lib.qres_rows_close(place[0])
         self.note_text = ffi.string(info.note) if info.note else b""
         self.note = read_note(text_of(info.note), info.field_count)
-        types = lib.qres_file_logical(self.file)
-        self.read_arrow_schema(info, types)
-        self.read_fields(info, types)
+        self.arrow_index = stored_index(text_of(info.note))
+        self.read_fields(info, lib.qres_file_logical(self.file))
         self.is_typed = bool(lib.files_is_typed(self.file))
         if lib.dataset_may_have_grown(self.file):
             self.open_ended = set(self.kinds)
@@ -338,14 +341,6 @@ class File(Reader):
         if isinstance(self.data, Source):
             self.data.is_opening = False
         return self
-
-    def read_arrow_schema(self, info: Any, types: Any) -> None:
-        """The index, and empty or repeated names, of a file written from Arrow."""
-        self.arrow_index = stored_index(text_of(info.note))
-        for i in range(info.field_count):
-            name = origin_item(text_of(types[i].origin), "name")
-            if name is not None:
-                self.note.names.setdefault(i, name)
 
     def scan_source(self) -> Any:
         return lib.scan_source_of_file(self.file)

@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from dataclasses import field as attribute
 from typing import Any
 
+from ._native import lib
 from .casting import Array, cast_masked, masked_nulls, null_mask
 from .columns import ArrowStrings
 from .datasets import Dataset, as_dataset
@@ -97,7 +98,7 @@ class FilePart:
     def read(self, names: list[str], for_arrow: Collection[str] = ()) -> Arrays:
         files = open_part(self)
         arrays = files.read(replace(self.choice, names=names, for_arrow=[
-            name for name in files.string_flavors(list(for_arrow))
+            name for name in files.plain_flavors(list(for_arrow), lib.QRES_TEXT)
             if name not in files.separate]))
         return arrays, len(arrays[names[0]]) if names else files.count(self.choice)
 

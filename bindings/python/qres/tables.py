@@ -117,10 +117,12 @@ class Rows:
             ImportError: pandas is not installed.
         """
         import pandas
-        flavors = self._reader.string_flavors(self._names)
+        flavors = self._reader.plain_flavors(self._names, lib.QRES_TEXT)
+        floats = self._reader.plain_flavors(self._names, lib.QRES_F64, lib.QRES_F32)
         dtypes = {one: arrow_string_dtype(pandas, one) for one in set(flavors.values())}
-        choice = replace(self._choice, for_arrow={
-            name for name, flavor in flavors.items() if dtypes[flavor] is not None})
+        choice = replace(
+            self._choice, unmasked={name for name in floats if not floats[name]},
+            for_arrow={name for name in flavors if dtypes[flavors[name]] is not None})
         arrays = self._reader.read(choice) if self._arrays is None else {
             name: array.copy() for name, array in self._arrays.items()}
         frame: pandas.DataFrame = restore_index(

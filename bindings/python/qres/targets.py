@@ -10,7 +10,6 @@ import io
 import os
 import posixpath
 import sys
-import uuid
 from collections.abc import Iterator
 from typing import IO, Any, Optional, Union
 
@@ -128,7 +127,7 @@ class RemoteFile:
                 self.system.invalidate_cache()
                 return
             hidden = posixpath.join(posixpath.dirname(self.path),
-                                    f".qres-{uuid.uuid4().hex}.tmp")
+                                    f".qres-{os.urandom(16).hex()}.tmp")
             try:
                 system.put_file(local, hidden)
                 system.mv(hidden, self.path)

@@ -120,7 +120,7 @@ def put_arrow(path: PathLike, frame: Any, mode: int, level: Optional[str],
     with scratch_directory() as directory:
         staged = os.path.join(directory, "rows.qres")
         try:
-            source.write(staged, lib.QRES_NEW, "fast", None, threads, None,
+            source.write(staged, lib.QRES_NEW, "quick", None, threads, None,
                          is_staged=True)
         except QresError as error:
             error.args = (str(error).replace(staged, os.fspath(path)),)

@@ -16,6 +16,7 @@ import pandas as pd
 import polars as pl
 import pyarrow as pa
 import qres
+import qres.casting
 from frame_checks import noticed, rejected, run_module, same
 from polars.testing import assert_frame_equal
 
@@ -359,6 +360,51 @@ def test_polars_without_streams(directory):
     with mock.patch("qres.writing.is_arrow", return_value=False):
         table = written(directory / "a.qres", frame)
     assert table.to_polars().equals(frame), table.to_polars()
+
+
+def test_strings_of_every_layout(directory):
+    """Names with numbers, identifiers that repeat late, and sizes around a view's."""
+    draw = np.random.default_rng(2)
+    ids = [f"{one:016x}" for one in draw.integers(2 ** 63, size=9000)]
+    ids[5001], ids[5002], ids[6001] = ids[3], ids[5003], None
+    columns = {
+        "id": ids, "text": [None if i % 7 == 0 else "é" * (i % 9) for i in range(9000)],
+        "read": [f"pump-{i % 23} read {i * 37 % 1009 / 8}" for i in range(9000)],
+        **{f"n{count}": [None if i % 13 == 0 else f"pump-{i * 7 % count * 1000}"
+                         for i in range(9000)] for count in (23, 510, 512, 513)}}
+    for kind in (pa.string(), pa.large_string(), pa.string_view()):
+        whole = pa.table({name: pa.array(one, kind) for name, one in columns.items()})
+        for source in (whole, whole.slice(8), whole.slice(3, 100)):
+            table = written(directory / "a.qres", source)
+            found = table.to_arrow()
+            found.validate(full=True)
+            assert found.equals(source), kind
+            assert_frame_equal(table.to_polars(), pl.DataFrame(source))
+
+
+def test_freed_memory_leaves_no_values_behind(directory):
+    tables = [pa.table({"on": pa.array(np.arange(300_000) % 3 == 0) if fill else
+                        pa.array(np.zeros(300_000, bool)),
+                        "day": pa.array([DAY if fill else None] * 300_000),
+                        "v": np.full(300_000, fill)}) for fill in (0, 1)]
+    files = [written(directory / f"{i}.qres", one) for i, one in enumerate(tables)]
+    kept = files[1].to_arrow()
+    for i in (1, 0, 1, 0):
+        assert files[i].to_arrow().equals(tables[i])
+    assert kept.equals(tables[1])
+
+
+def test_timestamps_keep_or_refine_their_unit(directory):
+    for unit, step in (("s", 10 ** 9), ("ms", 10 ** 6), ("us", 1000)):
+        edge = (2 ** 63 - 1) // step
+        counts = [0, -1, 1, None, edge, -edge]
+        source = pa.table({"t": pa.array(counts, pa.timestamp(unit))})
+        table = written(directory / "a.qres", source)
+        assert table.to_arrow().equals(source)
+        assert table["t"].astype("i8").tolist() == counts
+        for count in (1, -step // 2, step // 8, step // 125):
+            finer = np.array([step, count], "M8[ns]")
+            assert qres.casting.cast_times(finer, np.dtype(f"M8[{unit}]")) is None
 
 
 if __name__ == "__main__":

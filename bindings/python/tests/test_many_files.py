@@ -11,11 +11,14 @@ import sys
 import time
 import warnings
 from pathlib import Path
-from unittest import TestCase
+from unittest import TestCase, mock
 
 import fsspec
 import numpy as np
+import pandas as pd
+import pyarrow as pa
 import qres
+import qres.datasets
 from frame_checks import noticed, run_module
 
 raises = TestCase().assertRaisesRegex
@@ -316,6 +319,19 @@ db.execute("SELECT max(temp) FROM '*.qres'").fetchall()"""
     assert caught[0].filename == __file__
     with raises(Exception, "has text"):  # the runner makes it an error
         query("*.qres")
+
+
+def test_slices_of_a_frame_share_one_layout(directory):
+    frame = pd.DataFrame({"v": np.arange(60) / 2})
+    for convert in (pd.DataFrame, pa.Table.from_pandas):
+        for i in range(6):
+            qres.write(directory / f"{i}.qres", convert(frame[10 * i:10 * i + 10]))
+        dataset = qres.datasets.Dataset
+        with mock.patch.object(dataset, "open_member", autospec=True,
+                               side_effect=dataset.open_member) as opened:
+            table = qres.open(directory)
+        assert opened.call_count <= 2
+        assert table.to_pandas().equals(frame)
 
 
 if __name__ == "__main__":

@@ -24,6 +24,15 @@ import qres
 TREE, COMMAND = Path(sys.argv[1]).resolve(), sys.argv[2]
 
 
+def test_modules_are_imported_on_first_use(folder):
+    script = ("import sys, qres; qres.open, qres.write; "
+              "assert not {'http.client', 'qres.converting'} & set(sys.modules)")
+    subprocess.run([sys.executable, "-c", script], check=True)
+    assert set(qres.__all__) <= set(dir(qres)) and not hasattr(qres, "opne")
+    for name in qres.__all__:
+        assert callable(getattr(qres, name)), name
+
+
 def test_bytes_of_the_command(folder):
     """An array has the same bytes as the command gives the same .npy file."""
     draw = np.random.default_rng(1)

@@ -4,14 +4,16 @@
 Usage: test_reading.py TREE QRES. One TAP row a test.
 """
 
+import io
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 import numpy as np
 import pandas as pd
 import polars as pl
 import qres
-from frame_checks import read, run_module, same
+from frame_checks import read, rejected, run_module, same
 
 LOG_HEADER = f"qres tail 1 t 0 {0:020} {0:016} {0:08} \n"
 
@@ -164,6 +166,52 @@ def test_watch_names_unchecked_columns(directory):
     watched = qres.watch(path)
     assert watched.unchecked == {"count": "no related sensor or steady pattern"}
     assert str(watched).endswith("steady pattern): count")
+
+
+class CountedFile(io.BytesIO):
+    count = 0
+
+    def read(self, size=-1):
+        data = super().read(size)
+        self.count += len(data)
+        return data
+
+
+def test_neighbouring_rows_are_decoded_once(directory):
+    draw = np.random.default_rng(1)
+    frame = pl.DataFrame({
+        "time": np.arange(150_000).astype("M8[ms]"),
+        "pump": [None if i % 11 == 0 else f"pump-{i % 23}" for i in range(150_000)],
+        "v": draw.normal(size=150_000).round(3)})
+    qres.write(directory / "a.qres", frame)
+    source = CountedFile((directory / "a.qres").read_bytes())
+    table = qres.open(source)
+
+    def check(first, count=1, names=frame.columns):
+        found = table.read(names, rows=slice(first, first + count)).to_polars()
+        assert found.equals(frame[names][first:first + count]), first
+
+    for first in range(70_000, 70_020):
+        check(first)
+    assert source.count < 1.5 * len(source.getvalue())
+    for names in (["v"], ["pump", "time"], frame.columns):
+        for first in (10, 20, 65_530, 65_531, 149_990, 149_999):
+            check(first, 20, names)
+    table = qres.open(directory / "a.qres")
+    with ThreadPoolExecutor(4) as threads:
+        list(threads.map(check, range(60_000, 70_000, 101)))
+
+
+def test_neighbouring_rows_keep_their_faults(directory):
+    lines = [f"{1735689600 + i},{i},{i}.5" for i in range(200)]
+    lines[100], lines[150] = "1735689700,1,2,3,4", "1735689750,1.02 kW,7"
+    for path in plain_and_compressed(directory, "\n".join(["t,a,b", *lines]).encode()):
+        table = qres.open(path, column_types={"a": "integer"})
+        for i in (5, 6, 7, 8):
+            assert table.read(rows=slice(i, i + 1))["a"].tolist() == [i]
+        for _ in range(3):
+            with rejected(directory, "line 102 is malformed"):
+                table.read(rows=slice(99, 102)).to_numpy()
 
 
 if __name__ == "__main__":

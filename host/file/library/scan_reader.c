@@ -5,7 +5,9 @@
  */
 #include "scan_reader.h"
 
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "files_rows.h"
 #include "open_file.h"
@@ -201,6 +203,30 @@ struct owned_column *scan_reader_take(struct scan_reader *reader,
 void owned_column_free(struct owned_column *column) {
     batch_column_free(&column->memory);
     free(column);
+}
+
+int scan_describe_fields(const struct qres_field *fields,
+                         const struct qres_logical *types, size_t count,
+                         struct qres_buffer *out) {
+    for (size_t i = 0; i < count; i++) {
+        const struct qres_logical *type = &types[i];
+        char codes[96];
+        const char *parts[] = {fields[i].name, fields[i].unit, fields[i].zone,
+                               type->origin, codes};
+
+        (void)snprintf(codes, sizeof codes, "%u %u %u %u %u %d %d %d %d",
+                       (unsigned)fields[i].kind, (unsigned)type->type,
+                       (unsigned)type->time_unit, (unsigned)type->precision,
+                       (unsigned)type->scale, type->has_nan != 0,
+                       type->is_ordered != 0, type->origin != NULL,
+                       type->categories != NULL);
+        for (size_t k = 0; k < sizeof parts / sizeof *parts; k++) {
+            const char *part = parts[k] != NULL ? parts[k] : "";
+
+            RETURN_IF_ERROR(qres_buffer_put(out, part, strlen(part) + 1));
+        }
+    }
+    return QRES_OK;
 }
 
 int64_t scan_number_strings(const struct qres_cells *cells, size_t count,

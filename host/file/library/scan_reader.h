@@ -77,6 +77,17 @@ struct owned_column *scan_reader_take(struct scan_reader *reader,
 void owned_column_free(struct owned_column *column);
 
 /*
+ * Describes fields in one string, because a binding spends more time on a call
+ * than on a column. Each has five parts that end in NUL: its name, unit, zone
+ * and origin, and in decimal its kind, logical type, time unit, precision,
+ * scale, has_nan, is_ordered, and whether it has an origin and categories.
+ * Returns 0 or QRES_E_MEMORY.
+ */
+int scan_describe_fields(const struct qres_field *fields,
+                         const struct qres_logical *types, size_t count,
+                         struct qres_buffer *out);
+
+/*
  * Numbers the distinct strings of a column in order of appearance, so that a
  * binding makes one object for each. Nulls count by their text.
  *
