@@ -158,7 +158,7 @@ static const struct cli_option option_table[] = {
      "allows (default: 0)",
      FIELD(threads),
      KNOWN_BY(MERGE) | KNOWN_BY(COMPRESS) | KNOWN_BY(DECOMPRESS) |
-         KNOWN_BY(VERIFY),
+         KNOWN_BY(VERIFY) | KNOWN_BY(CAT),
      0, OPTION_NUMBER},
     {"no-cross", NULL, NULL, "disable cross-column prediction", FIELD(no_cross),
      CODERS, 0, OPTION_FLAG},

@@ -14,6 +14,7 @@
 #include "output_name.h"
 #include "reading.h"
 #include "say_counts.h"
+#include "thread_option.h"
 #include "visible.h"
 
 static void say_times(const struct qres_counts *counts, const char *path) {
@@ -97,6 +98,7 @@ static int open_dataset(struct cat *cat, const struct options *options) {
         }
     }
     how.prior = options->prior;
+    how.threads = workers_choose(options->threads, QRES_WORKERS_MAX) - 1;
     how.notice = options->quiet ? reading_say_warning : say_any_notice;
     if (result == QRES_OK) {
         result = qres_dataset_open_plan(&cat->dataset, &plan, &how, NULL);
@@ -117,6 +119,7 @@ static int open_input(struct cat *cat, const struct options *options) {
         return open_dataset(cat, options);
     }
     how.prior = options->prior;
+    how.threads = workers_choose(options->threads, QRES_WORKERS_MAX) - 1;
     if (options->from == NULL && options->to == NULL &&
         !format_is_binary(choice_of_form(options)) &&
         options->hints.column_types == NULL) {

@@ -7,6 +7,7 @@
 
 #include "column_list.h"
 #include "format_table.h"
+#include "thread_pool.h"
 
 struct scan_export {
     struct u32_array chosen;
@@ -81,6 +82,7 @@ static int write_scan(struct scan_export *export,
                       const struct format_entry *format, output_sink *write,
                       void *context) {
     struct qres_scan *scan = export->scan;
+    struct qres_threads *threads = files_threads(&scan->dataset->reporter);
     struct output out;
     struct format_writer writer = {.format = format,
                                    .fields = export->schema.fields,
@@ -88,7 +90,8 @@ static int write_scan(struct scan_export *export,
                                    .count = export->schema.count,
                                    .out = &out,
                                    .counts = &scan->counts,
-                                   .fault = &export->fault};
+                                   .fault = &export->fault,
+                                   .crew = qres_threads_crew(threads)};
     int result = output_call(&out, write, context, &export->fault);
 
     scan->keeps_omissions = true;
@@ -96,6 +99,7 @@ static int write_scan(struct scan_export *export,
         result = format_write_table(&writer, pass_scan_batches, scan);
     }
     format_close(&writer);
+    qres_threads_close(threads);
     files_say_omitted(&scan->dataset->reporter, &scan->counts);
     files_say_cells(&scan->dataset->reporter, &scan->unconverted,
                     "written as null");

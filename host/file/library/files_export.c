@@ -101,7 +101,11 @@ static int print_export(struct export *export, struct print_job *job,
     job->skip_damage = files_skip_damage;
     job->progress.call = options->progress;
     job->progress.context = options->context;
-    return result == QRES_OK ? print_rows(job, counts, &export->fault) : result;
+    RETURN_IF_ERROR(result);
+    job->threads = files_threads(export->file);
+    result = print_rows(job, counts, &export->fault);
+    qres_threads_close(job->threads);
+    return result;
 }
 
 static int pass_rows(struct qres_rows *rows, struct format_writer *writer,

@@ -22,6 +22,7 @@
 struct format_entry;
 struct page_directory;
 struct qres_file;
+struct qres_threads;
 struct unconverted;
 
 /* ==== Row selection (printer.c) =========================================== */
@@ -76,8 +77,9 @@ struct print_job {
     uint32_t *chosen; /* [chosen_count] columns; NULL: see `columns` */
     uint32_t chosen_count;
     uint64_t first_row;
-    uint64_t end_row;         /* 0: all */
-    struct progress progress; /* told of the groups */
+    uint64_t end_row;             /* 0: all */
+    struct progress progress;     /* told of the groups */
+    struct qres_threads *threads; /* for print_rows; or NULL */
     /*
      * A printer of the same file with all columns and no format: what it
      * found out about meanings and times need not be found again. Or NULL.

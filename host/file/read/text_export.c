@@ -11,6 +11,7 @@
 #include "printer.h"
 #include "table_export.h"
 #include "text_csv.h"
+#include "thread_pool.h"
 #include "unconverted.h"
 
 /* ---- cells of a text table ---------------------------------------------- */
@@ -231,8 +232,11 @@ int text_export_open(struct text_export *export, struct printer *printer,
     RETURN_IF_ERROR(
         printer_check_text(printer, has_header || job->format != &csv_format));
     export->printer = printer;
-    table->writer = (struct format_writer){
-        .format = job->format, .out = job->out, .fault = printer->fault};
+    table->writer =
+        (struct format_writer){.format = job->format,
+                               .out = job->out,
+                               .fault = printer->fault,
+                               .crew = qres_threads_crew(job->threads)};
     RETURN_IF_ERROR(typed_export_open(
         table, &printer->typed, printer->is_whole ? NULL : printer->chosen,
         printer->chosen_count));

@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "qres/file.h"
 #include "table_batch.h"
 #include "unique_names.h"
 
@@ -36,8 +37,9 @@ struct format_writer {
     struct output *out;
     struct qres_counts *counts; /* of what the format cannot represent */
     struct fault *fault;
-    void *state;                  /* the format's own */
-    struct qres_buffer text;      /* output that waits for format_flush */
+    struct qres_crew crew;   /* shares the rows of a text format; or zeroed */
+    void *state;             /* the format's own */
+    struct qres_buffer text; /* output that waits for format_flush */
     struct unique_names prefixes; /* of each cell: `,` or `, "name": ` */
 };
 
