@@ -35,7 +35,7 @@ set_target_properties(qres_demo PROPERTIES
 # Cases that take half a second or more.
 set(heavy_cases
     append_killed bench_public bench_published bench_svg_labels bound_long_text
-    bound_never_larger bound_quick cat_npy_heads columns_threads
+    bound_never_larger bound_quick cat_npy_heads cat_threads columns_threads
     compress_many_columns compress_quick compress_raw compress_threads
     compress_too_wide decompress_threads_damaged encoding_utf16 files_threads
     gene_train gene_train_models hints_everywhere join_bound layout_cells

@@ -14,6 +14,9 @@
 #include "thread_pool.h"
 #include "unconverted.h"
 
+/* Room for the text of a usual row group, which then needs few page faults. */
+#define SLOT_TEXT_SIZE ((size_t)8 << 20)
+
 /* ---- cells of a text table ---------------------------------------------- */
 
 static int put_original_cell(struct text_export *export, uint32_t index,
@@ -262,11 +265,158 @@ int text_export_group(struct text_export *export) {
     return printer_rows(printer, NATIVE_FUNCTION(write_cell_row), export);
 }
 
+/* ---- several row groups at a time --------------------------------------- */
+
+/*
+ * A copy of the job prints one row group of a text table into memory. Any fault
+ * or finding leaves that group and all later ones to the calling thread, so
+ * reports do not depend on the threads.
+ */
+struct export_slot {
+    struct print_job job;
+    struct input in;
+    struct output out;
+    struct printer printer;
+    struct text_export export;
+    struct qres_counts counts;
+    struct unconverted unconverted;
+    struct fault fault;
+    int result;
+};
+
+struct export_ahead {
+    struct printer *printer;
+    struct export_slot *slots;
+    size_t next_place;
+};
+
+static int decline_group(const struct qres_file *file, struct fault *fault,
+                         int result, const char *cause) {
+    (void)file;
+    return fault_set(fault, result, "%s", cause);
+}
+
+/* Whether no earlier text affects how the next one is converted. */
+static bool is_stateless_utf8(const struct table_encoding *encoding) {
+    return encoding->converter.encoding.kind == ENCODING_UTF8 &&
+           encoding->survey.legacy == 0 && encoding->rest.size == 0;
+}
+
+static int open_export_slot(struct export_slot *slot,
+                            const struct printer *printer) {
+    slot->in = *printer->job->in;
+    slot->job = *printer->job;
+    slot->job.in = &slot->in;
+    slot->job.out = &slot->out;
+    slot->job.unconverted = &slot->unconverted;
+    slot->job.known = printer;
+    slot->job.refuse = decline_group;
+    slot->job.check_range = NULL;
+    output_memory(&slot->out);
+    if (output_room(&slot->out, SLOT_TEXT_SIZE) != NULL) {
+        platform_hint_huge_pages(slot->out.memory, SLOT_TEXT_SIZE);
+    }
+    RETURN_IF_ERROR(
+        printer_open(&slot->printer, &slot->job, &slot->counts, &slot->fault));
+    slot->printer.spelled.to_utf8 = &slot->printer.encoding;
+    return text_export_open(&slot->export, &slot->printer, false);
+}
+
+static int take_place(void *context, uint32_t index, bool *more) {
+    struct export_ahead *ahead = context;
+    struct export_slot *slot = &ahead->slots[index];
+
+    *more = ahead->next_place < ahead->printer->index.places.count;
+    if (*more && slot->job.in == NULL) {
+        *more = open_export_slot(slot, ahead->printer) == QRES_OK;
+    }
+    slot->printer.next_place = ahead->next_place++;
+    return QRES_OK;
+}
+
+static void print_place(void *context, uint32_t index, uint32_t worker) {
+    struct export_slot *slot = &((struct export_ahead *)context)->slots[index];
+    bool more = true;
+
+    (void)worker;
+    slot->out.size = slot->counts.rows = slot->counts.timeless_rows = 0;
+    slot->result = printer_next(&slot->printer, &more, &slot->fault);
+    if (slot->result == QRES_OK) {
+        slot->result = text_export_group(&slot->export);
+    }
+}
+
+static int write_place(void *context, uint32_t index) {
+    struct export_ahead *ahead = context;
+    struct export_slot *slot = &ahead->slots[index];
+    struct printer *printer = ahead->printer;
+    const struct print_job *job = printer->job;
+
+    if (slot->result != QRES_OK || slot->fault.result != QRES_OK ||
+        slot->printer.next_place != printer->next_place + 1 ||
+        slot->counts.odd_rows + slot->counts.unread_rows != 0 ||
+        !is_stateless_utf8(&slot->printer.encoding)) {
+        return QRES_E_STATE;
+    }
+    RETURN_IF_ERROR(progress_tell(&job->progress, printer->next_place++,
+                                  printer->index.places.count, printer->fault));
+    printer->counts->rows += slot->counts.rows;
+    printer->counts->timeless_rows += slot->counts.timeless_rows;
+    printer->counts->text_cells += slot->counts.text_cells;
+    slot->counts.text_cells = 0;
+    for (uint32_t i = 0; i < printer->chosen_count; i++) {
+        RETURN_IF_ERROR(
+            fault_code(printer->fault,
+                       unconverted_move(job->unconverted, printer->chosen_count,
+                                        i, &slot->unconverted, i)));
+    }
+    return output_write(job->out, slot->out.memory, (size_t)slot->out.size,
+                        printer->fault);
+}
+
+/* Advances printer->next_place as far as the row groups have no findings. */
+static int export_groups_ahead(struct printer *printer, uint32_t workers) {
+    struct export_ahead ahead = {
+        .printer = printer, .slots = calloc(workers + 1u, sizeof *ahead.slots)};
+    const struct qres_pipeline pipeline = {&ahead, workers + 1, take_place,
+                                           print_place, write_place};
+    int result = ahead.slots != NULL
+                     ? qres_pipeline_run(&pipeline, printer->job->threads)
+                     : QRES_OK;
+
+    for (uint32_t i = 0; ahead.slots != NULL && i <= workers; i++) {
+        struct export_slot *slot = &ahead.slots[i];
+
+        if (slot->job.in != NULL) {
+            typed_export_close(&slot->export.table);
+            printer_close(&slot->printer);
+            unconverted_free(&slot->unconverted);
+            output_close(&slot->out);
+        }
+    }
+    free(ahead.slots);
+    return result == QRES_E_STATE ? printer->fault->result : result;
+}
+
+/* Rewritten text depends on the rows before it. */
+static bool has_independent_groups(const struct printer *printer) {
+    return printer->source.kind == SOURCE_CSV &&
+           printer->index.places.count > 1 &&
+           !(printer->is_verbatim && printer->source.rewrite != NULL) &&
+           is_stateless_utf8(&printer->encoding);
+}
+
+/* ---- the whole ---------------------------------------------------------- */
+
 static int export_text_groups(struct text_export *export,
                               struct printer *printer) {
     const struct print_job *job = printer->job;
 
     RETURN_IF_ERROR(text_export_open(export, printer, true));
+    if (NATIVE_ONLY(job->threads != NULL && has_independent_groups(printer))) {
+        RETURN_IF_ERROR(export_groups_ahead(
+            printer, export->table.writer.crew.worker_count));
+    }
     for (bool more = true; more;) {
         int result;
 
