@@ -36,6 +36,7 @@ if _typing.TYPE_CHECKING:
     from .flower_training import FlowerResult, FlowerStep, train_flower
     from .merging import Change, Merged, history, merge
     from .polars_scan import scan_polars
+    from .spark_session import register_spark
     from .swarm_client import Swarm
     from .swarm_results import (
         SwarmEvaluation,
@@ -63,8 +64,8 @@ __all__ = [
     "SwarmTimeoutError", "Table", "UsageError", "Watched", "anomalies", "append",
     "class_sums", "compress", "compress_adaptive", "connect_duckdb", "convert",
     "decompress", "decompress_adaptive", "duckdb_extension", "history", "load_weights",
-    "merge", "open", "read_dask", "save_weights", "scan_polars", "sink_polars",
-    "to_qres", "train_flower", "watch", "write"]
+    "merge", "open", "read_dask", "register_spark", "save_weights", "scan_polars",
+    "sink_polars", "to_qres", "train_flower", "watch", "write"]
 
 # The same by module, for use at run time.
 _EXPORTS = {
@@ -83,6 +84,7 @@ _EXPORTS = {
     "flower_training": "FlowerResult FlowerStep train_flower",
     "merging": "Change Merged history merge",
     "polars_scan": "scan_polars",
+    "spark_session": "register_spark",
     "swarm_client": "Swarm",
     "swarm_results": "SwarmEvaluation SwarmHistoryEntry SwarmModel SwarmPolicy",
     "tables": "Rows Table open",
