@@ -346,6 +346,7 @@ static bool is_plain_sequel(const struct append_job *job,
     const struct source_format *source = &job->tail.source;
     struct qres_dialect dialect = {0};
     bool is_plain =
+        job->head.choice.header == 0 && job->head.choice.skip == 0 &&
         source->rewrite == NULL && text.size < PACK_DETECT_SIZE &&
         text_ascii_size(text) == text.size && !job->input.text.is_given &&
         job->input.text.kind == ENCODING_UTF8 &&

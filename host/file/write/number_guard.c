@@ -14,7 +14,7 @@
 #include "number_text.h"
 #include "packer.h"
 
-/* Without a schema record, the last rows are sampled up to either limit. */
+/* Where no schema record tells, the last rows are sampled to either limit. */
 #define SAMPLE_ROWS   4096
 #define SAMPLE_GROUPS 32
 
@@ -46,6 +46,14 @@ static bool take_recorded_counts(struct qres_meanings *meanings,
         !schema_record_read_current(&record, &groups->in,
                                     groups->column_count)) {
         return false;
+    }
+    /* Other rows may have made text of what the last ones show as numbers. */
+    for (uint32_t i = 0; i < groups->column_count; i++) {
+        if (record.columns[i].meaning.kind == QRES_MEANING_TEXT &&
+            record.columns[i].counts.count[COUNT_NUMBER] != 0) {
+            schema_record_close(&record);
+            return false;
+        }
     }
     for (uint32_t i = 0; i < groups->column_count; i++) {
         struct qres_meaning_counts *counts = &meanings->counts[i];

@@ -606,12 +606,21 @@ static uint8_t find_other_separator(const struct qres_dialect *dialect,
 bool qres_dialect_is_repeated(const struct qres_dialect *dialect,
                               struct qres_cell text) {
     struct qres_cell head = head_of(dialect, 0);
+    struct qres_append_head follow;
+    struct qres_cell row;
 
-    return dialect->header && head.size < text.size &&
-           head.text[head.size - 1] == '\n' &&
-           memcmp(head.text, text.text, head.size) == 0 &&
-           qres_line_marker_size(qres_line_at(text, head.size)) == 0 &&
-           count_columns(dialect, text, head.size) == dialect->columns;
+    if (!dialect->header || head.size >= text.size ||
+        head.text[head.size - 1] != '\n' ||
+        memcmp(head.text, text.text, head.size) != 0) {
+        return false;
+    }
+    row = qres_line_at(text, head.size);
+    /* Only stored rows can show whether any other line is part of the head. */
+    return qres_line_marker_size(row) == 0 && is_row(dialect, row) &&
+           has_timestamp_of(row, row, dialect->separator) &&
+           qres_dialect_append(dialect, NULL, (struct qres_cell){0}, text,
+                               &follow) == QRES_OK &&
+           follow.skip == head.size && follow.columns == dialect->columns;
 }
 
 int qres_dialect_append(const struct qres_dialect *dialect,
