@@ -363,7 +363,7 @@ struct qres_details {
     const char *origin;
     const char *words;    /* the kind of input, for display */
     uint64_t size;        /* of the file, in bytes */
-    uint64_t is_complete; /* 0: truncated or corrupt */
+    uint64_t is_complete; /* 0: truncated, or corrupt in what was read */
     uint64_t row_count;
     uint64_t group_count;     /* row groups */
     uint64_t group_rows;      /* rows in the largest row group */
@@ -381,10 +381,13 @@ struct qres_details {
     const char *last_time;
     const struct qres_stored_column *columns; /* [column_count] */
     uint64_t column_count;
+    /* The row groups that `coded_as`, `pages` and `forward_pages` describe. */
+    uint64_t sampled_groups;
 };
 
 /*
- * Describes how a file is stored; the first call reads the whole file. The file
+ * Describes how a file is stored. The first call reads the index and a sample
+ * of the row groups; only qres_verify finds damage in the others. The file
  * owns `*details`, which is valid until qres_file_close.
  *
  * Returns 0 or an error code. For a corrupt or truncated file whose schema is

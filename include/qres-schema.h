@@ -113,7 +113,7 @@ int qres_arrow_write(const char *path, struct ArrowArrayStream *stream,
  * exports other than QRES_ORIGINAL are converted from it to UTF-8.
  *
  * Returns NULL for a typed table, an array or an unreadable file. The file owns
- * the string. Calls qres_file_details, which reads the whole file once.
+ * the string. Calls qres_file_details.
  */
 const char *qres_file_encoding(const struct qres_file *file);
 

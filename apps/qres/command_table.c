@@ -103,7 +103,9 @@ const struct cli_command command_table[COMMAND_COUNT] = {
         {"info", "FILE...", "show the schema and size of .qres files",
          "Shows the number of rows, the timestamp column and the position of "
          "the header row. For each column, shows its logical type, cell "
-         "format, encoding, error bound and compressed size.",
+         "format, encoding, error bound and compressed size. The encodings "
+         "of a large file come from a sample of its row groups; only `qres "
+         "verify` checks all of them for damage.",
          1, SIZE_MAX,
          "qres info weather.qres\n"
          "qres info --json weather.qres\n"},

@@ -113,7 +113,7 @@ int main(int argc, const char **argv) {
         full_command_run(argv);
     }
     if (line.command == COMMAND_COMPRESS ||
-        line.command == COMMAND_DECOMPRESS || line.command == COMMAND_INFO) {
+        line.command == COMMAND_DECOMPRESS) {
         heap_use_huge_pages();
     }
 #endif

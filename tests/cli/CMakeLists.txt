@@ -39,8 +39,8 @@ set(heavy_cases
     compress_many_columns compress_quick compress_raw compress_threads
     compress_too_wide decompress_threads_damaged encoding_utf16 files_threads
     gene_train gene_train_models hints_everywhere join_bound layout_cells
-    layout_headers long_rows meaning_npy meaning_types no_memory ordinary_files
-    privacy_training proof proof_learned proof_many small_table
+    info_large layout_headers long_rows meaning_npy meaning_types no_memory
+    ordinary_files privacy_training proof proof_learned proof_many small_table
     stream_interrupt stream_nobody
     stream_udp swarm_add swarm_committee_init swarm_committee_seats swarm_create
     swarm_create_masked swarm_create_options

@@ -92,6 +92,9 @@ static void print_json(struct json *json, const char *name,
     json_bool(json, "complete", details->is_complete != 0);
     json_count(json, "rows", details->row_count);
     json_count(json, "groups", details->group_count);
+    if (details->sampled_groups != details->group_count) {
+        json_count(json, "sampled_groups", details->sampled_groups);
+    }
     json_count(json, "rows_per_group", details->group_rows);
     json_count(json, "schemas", details->schema_count);
     json_text(json, "prior",
@@ -234,6 +237,11 @@ static void print_text(const char *name, const struct qres_file *file,
     print_times(details);
     print_lines(details);
     info_preamble_print(file);
+    if (details->sampled_groups != details->group_count) {
+        print_visible("encodings: from %" PRIu64 " of %" PRIu64
+                      " row groups; `qres verify` checks all for damage\n",
+                      details->sampled_groups, details->group_count);
+    }
     (void)putchar('\n');
     for (uint64_t i = 0; i < count; i++) {
         int width = shown_width(details->columns[i].name);

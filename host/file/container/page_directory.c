@@ -238,6 +238,11 @@ int page_directory_read(struct page_directory *directory,
 }
 
 const struct indexed_group *
+page_directory_at(const struct page_directory *directory, uint64_t offset) {
+    return find_indexed(directory, offset);
+}
+
+const struct indexed_group *
 page_directory_find(const struct page_directory *directory, uint64_t offset,
                     uint64_t size) {
     const struct indexed_group *found = find_indexed(directory, offset);

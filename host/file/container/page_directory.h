@@ -69,7 +69,10 @@ struct page_directory {
  */
 int page_directory_read(struct page_directory *directory,
                         const struct input *in, struct fault *fault);
-/* Returns NULL if no INDEX has a row group of that offset and size. */
+/* Returns NULL if no INDEX has a row group at that offset. */
+const struct indexed_group *
+page_directory_at(const struct page_directory *directory, uint64_t offset);
+/* The same, and the row group must have that size. */
 const struct indexed_group *
 page_directory_find(const struct page_directory *directory, uint64_t offset,
                     uint64_t size);
@@ -89,6 +92,10 @@ void page_directory_free(struct page_directory *directory);
 bool page_fetch(const struct file_reader *reader,
                 const struct indexed_group *group, const bool *wanted,
                 struct qres_buffer *room, struct file_chunk *chunk);
+/* The same for the malformed rows and, with `has_cells`, all other texts. */
+bool page_fetch_texts(const struct file_reader *reader,
+                      const struct indexed_group *group, bool has_cells,
+                      struct qres_buffer *room, struct file_chunk *chunk);
 /* Returns the first extent that does not match the chunk's bytes, or NULL. */
 const struct page_extent *page_find_damage(const struct indexed_group *group,
                                            const uint8_t *chunk);

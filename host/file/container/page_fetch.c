@@ -174,20 +174,45 @@ static bool suits_schema(const struct indexed_group *group,
                 QRES_TYPE_BYTES);
 }
 
+static bool fetch_request(struct page_request *request,
+                          struct qres_buffer *room, struct file_chunk *chunk) {
+    room->size = 0;
+    if (qres_buffer_put(room, NULL, (size_t)request->group->group.size) !=
+        QRES_OK) {
+        return false;
+    }
+    request->image = room->data;
+    return read_needed_extents(request) && complete_extents(request) &&
+           rebuild_group_header(request, chunk);
+}
+
 bool page_fetch(const struct file_reader *reader,
                 const struct indexed_group *group, const bool *wanted,
                 struct qres_buffer *room, struct file_chunk *chunk) {
     struct page_request request = {reader, group, wanted, {false}, NULL};
 
-    room->size = 0;
-    if (!suits_schema(group, reader) ||
-        qres_buffer_put(room, NULL, (size_t)group->group.size) != QRES_OK) {
+    if (!suits_schema(group, reader)) {
         return false;
     }
-    request.image = room->data;
     add_predictors(&request);
-    return read_needed_extents(&request) && complete_extents(&request) &&
-           rebuild_group_header(&request, chunk);
+    return fetch_request(&request, room, chunk);
+}
+
+bool page_fetch_texts(const struct file_reader *reader,
+                      const struct indexed_group *group, bool has_cells,
+                      struct qres_buffer *room, struct file_chunk *chunk) {
+    bool wanted[QRES_COLUMNS_MAX];
+    struct page_request request = {reader, group, wanted, {false}, NULL};
+
+    if (!suits_schema(group, reader)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < group->page_count; i++) {
+        wanted[i] = has_cells;
+        request.is_decoded[i] =
+            has_cells && reader->schema.columns[i].type == QRES_TYPE_BYTES;
+    }
+    return fetch_request(&request, room, chunk);
 }
 
 /* ---- damage ------------------------------------------------------------- */

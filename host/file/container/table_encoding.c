@@ -136,6 +136,15 @@ static bool has_declared_fields(const struct input *in) {
     return has_note;
 }
 
+void table_encoding_finish(struct table_encoding *encoding) {
+    if (encoding->survey.legacy != 0 && has_declared_fields(encoding->in)) {
+        encoding->converter =
+            (struct text_converter){.keeps_invalid = true, .is_silent = true};
+        encoding->survey = (struct encoding_survey){0};
+        encoding->search = SEARCHED_ENOUGH;
+    }
+}
+
 static void search_groups(struct table_encoding *encoding,
                           enum encoding_search goal) {
     struct input in = *encoding->in;
@@ -164,12 +173,7 @@ static void search_groups(struct table_encoding *encoding,
     file_reader_close(&reader);
     encoding->search = goal;
     update_guess(encoding);
-    if (encoding->survey.legacy != 0 && has_declared_fields(&in)) {
-        encoding->converter =
-            (struct text_converter){.keeps_invalid = true, .is_silent = true};
-        encoding->survey = (struct encoding_survey){0};
-        encoding->search = SEARCHED_ENOUGH;
-    }
+    table_encoding_finish(encoding);
 }
 
 void table_encoding_settle(struct table_encoding *encoding) {
@@ -185,7 +189,6 @@ void table_encoding_group(struct table_encoding *encoding,
                           const struct file_chunk *chunk) {
     if (encoding->in != NULL && encoding->search != SEARCHED_ENOUGH) {
         survey_chunk(&encoding->survey, table, reader, chunk);
-        table_restorer_drop_cells(table);
         update_guess(encoding);
         if (encoding->has_head_evidence) {
             encoding->search = SEARCHED_ENOUGH;

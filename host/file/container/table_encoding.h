@@ -61,6 +61,8 @@ void table_encoding_group(struct table_encoding *encoding,
                           struct table_restorer *table,
                           struct file_reader *reader,
                           const struct file_chunk *chunk);
+/* After the last of them, if the input can seek. */
+void table_encoding_finish(struct table_encoding *encoding);
 void table_encoding_close(struct table_encoding *encoding);
 
 /* The encoding that a text table records; zeroed if it records none. */

@@ -1,9 +1,9 @@
 /*
  * files_details.c: how a file is stored: its pages, times and first lines.
  *
- * Module: file/library; door: qres-files.h. Reads every chunk; of the pages
- * only those are decoded that tell what a column means, and when it begins and
- * ends, unless the schema record and the index tell that.
+ * Module: file/library; door: qres-files.h. Sizes, types and times come from
+ * the index and the schema record, and encodings from a sample of row groups.
+ * Whatever these do not cover is read.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,10 +13,14 @@
 #include "file_library_private.h"
 #include "native_only.h"
 #include "open_file.h"
+#include "page_directory.h"
 #include "pattern_page.h"
 #include "small_table.h"
 #include "stored_kind.h"
 #include "table_layout.h"
+
+/* The sample has the row groups that begin within this size. */
+#define SAMPLE_SIZE ((uint64_t)1 << 18)
 
 /* A column as it is added up, and the texts of its public half. */
 struct stored {
@@ -60,6 +64,8 @@ struct walk {
     char *types;                 /* see column_types.c; or NULL */
     struct table_encoding encoding;
     struct table_restorer table; /* of text; only its side data is read */
+    struct page_directory directory;
+    struct qres_buffer texts; /* of a row group outside the sample */
 };
 
 /* ---- typed details ------------------------------------------------------- */
@@ -278,6 +284,57 @@ static void uncount_extras(struct walk *walk, const struct file_page *side,
     qres_table_decoder_close(decoder);
 }
 
+static void count_group(struct qres_details *known, uint32_t rows) {
+    known->group_count++;
+    known->row_count += rows;
+    known->group_rows = rows > known->group_rows ? rows : known->group_rows;
+}
+
+/* The texts of any row group can affect the encoding and the row count. */
+static bool take_texts(struct walk *walk, const struct indexed_group *listed) {
+    struct fault ignored = {0};
+    struct file_chunk chunk;
+    struct file_group group;
+    struct file_page page = {0};
+
+    if (walk->record.columns == NULL ||
+        !page_fetch_texts(&walk->reader, listed,
+                          walk->encoding.search != SEARCHED_ENOUGH,
+                          &walk->texts, &chunk) ||
+        file_reader_group(&walk->reader, &chunk, &group, &ignored) != QRES_OK) {
+        return false;
+    }
+    table_encoding_group(&walk->encoding, &walk->table, &walk->reader, &chunk);
+    while (group.index < listed->column_count) {
+        file_group_page(&group, &page);
+    }
+    uncount_extras(walk, &page, group.view.row_count);
+    return true;
+}
+
+/* Passes the next chunk if it is a listed row group outside the sample. */
+static bool skip_group(struct walk *walk) {
+    struct file_reader *reader = &walk->reader;
+    uint64_t offset = reader->offset + reader->current;
+    const struct indexed_group *listed =
+        page_directory_at(&walk->directory, offset);
+
+    if (listed == NULL || offset < SAMPLE_SIZE || !reader->has_schema ||
+        listed->group.schema_offset != reader->schema_offset ||
+        listed->column_count != reader->schema.column_count ||
+        listed->group.size - 1 >= walk->in.size - offset ||
+        (walk->kind == SOURCE_CSV && !take_texts(walk, listed))) {
+        return false;
+    }
+    count_group(walk->known, listed->group.row_count);
+    for (uint32_t i = 0; i < listed->column_count; i++) {
+        walk->own->stored.items[i].size += listed->columns[i].page_size;
+        walk->own->stored.items[i].rows += listed->group.row_count;
+    }
+    file_reader_seek(reader, offset + listed->group.size);
+    return true;
+}
+
 static int take_group(struct walk *walk, const struct file_chunk *chunk,
                       struct fault *fault) {
     struct stored *stored = walk->own->stored.items;
@@ -289,11 +346,8 @@ static int take_group(struct walk *walk, const struct file_chunk *chunk,
         return result;
     }
     table_encoding_group(&walk->encoding, &walk->table, &walk->reader, chunk);
-    walk->known->group_count++;
-    walk->known->row_count += group.view.row_count;
-    if (group.view.row_count > walk->known->group_rows) {
-        walk->known->group_rows = group.view.row_count;
-    }
+    count_group(walk->known, group.view.row_count);
+    walk->known->sampled_groups++;
     for (uint32_t i = 0; i < walk->reader.schema.column_count; i++) {
         struct file_page page;
 
@@ -328,7 +382,15 @@ static int take_chunks(struct walk *walk, const struct qres_prior *prior,
     uint64_t readable = 0; /* to the end of the last whole chunk */
     int result;
 
+    /* The walk meets any damage in these chunks again, and reports it. */
+    if (NATIVE_ONLY(walk->in.can_seek && walk->in.size > SAMPLE_SIZE)) {
+        (void)page_directory_read(&walk->directory, &walk->in,
+                                  &(struct fault){0});
+    }
     do {
+        while (NATIVE_ONLY(skip_group(walk))) {
+            readable = reader->offset;
+        }
         result = file_reader_next(reader, &chunk, fault);
         if (result == QRES_OK && chunk.view.type == QRES_CHUNK_SCHEMA) {
             result = take_schema(walk, fault);
@@ -346,12 +408,9 @@ static int take_chunks(struct walk *walk, const struct qres_prior *prior,
             readable = chunk.offset + chunk.view.size;
         }
     } while (result == QRES_OK && chunk.view.type != 0);
-    /* Only the full search knows when a program has written such bytes. */
-    if (walk->encoding.survey.legacy != 0 && walk->in.can_seek &&
-        !walk->encoding.has_head_evidence) {
-        walk->encoding.survey = (struct encoding_survey){0};
-        walk->encoding.search = SEARCHED_HEAD;
-        table_encoding_settle(&walk->encoding);
+    if (walk->in.can_seek && !walk->encoding.has_head_evidence) {
+        table_encoding_finish(&walk->encoding);
+        walk->encoding.search = SEARCHED_ENOUGH;
     }
     if (walk->record.columns == NULL) {
         file_meanings_decide(&walk->meanings);
@@ -621,6 +680,10 @@ static void read_details(const struct qres_file *file,
     file_reader_close(&walk.reader);
     file_meanings_close(&walk.meanings);
     schema_record_close(&walk.record);
+    if (NATIVE_ONLY(walk.directory.groups.count != 0)) {
+        page_directory_free(&walk.directory);
+    }
+    qres_buffer_free(&walk.texts);
     free(walk.types);
 }
 
