@@ -5,6 +5,8 @@
  */
 #include "thread_option.h"
 
+#include "base_platform.h"
+#include "options.h"
 #include "program_threads.h"
 #include "thread_pool.h"
 
@@ -29,6 +31,22 @@ uint32_t workers_choose(uint32_t option, uint64_t useful) {
         count = cap_workers(count, limits.open_files / THREAD_FILES_MAX);
     }
     return (uint32_t)cap_workers(count, QRES_WORKERS_MAX);
+}
+
+/* The size of a directory or a pattern is unknown until it is listed. */
+uint32_t workers_for_operands(const struct options *options) {
+    uint64_t size = 0;
+
+    for (size_t i = 0; i < options->operand_count; i++) {
+        struct platform_status status;
+
+        if (platform_stat(options->operands[i], &status) != 0 ||
+            status.kind != PLATFORM_REGULAR) {
+            return workers_choose(options->threads, QRES_WORKERS_MAX);
+        }
+        size += status.size;
+    }
+    return workers_choose(options->threads, 1 + size / THREAD_INPUT_SIZE);
 }
 
 struct qres_threads *workers_open(uint32_t count) {

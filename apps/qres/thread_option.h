@@ -11,6 +11,7 @@
 /* The bytes of input that justify one more thread. */
 #define THREAD_INPUT_SIZE ((uint64_t)32 << 10)
 
+struct options;
 struct qres_threads;
 
 /*
@@ -18,6 +19,8 @@ struct qres_threads;
  * as many of the `useful` threads as the limits of the process allow.
  */
 uint32_t workers_choose(uint32_t option, uint64_t useful);
+/* The same for a command that reads all of its operands as one table. */
+uint32_t workers_for_operands(const struct options *options);
 /* NULL, which means the calling thread alone, if count < 2 or on failure. */
 struct qres_threads *workers_open(uint32_t count);
 

@@ -98,7 +98,7 @@ static int open_dataset(struct cat *cat, const struct options *options) {
         }
     }
     how.prior = options->prior;
-    how.threads = workers_choose(options->threads, QRES_WORKERS_MAX) - 1;
+    how.threads = workers_for_operands(options) - 1;
     how.notice = options->quiet ? reading_say_warning : say_any_notice;
     if (result == QRES_OK) {
         result = qres_dataset_open_plan(&cat->dataset, &plan, &how, NULL);
@@ -119,7 +119,7 @@ static int open_input(struct cat *cat, const struct options *options) {
         return open_dataset(cat, options);
     }
     how.prior = options->prior;
-    how.threads = workers_choose(options->threads, QRES_WORKERS_MAX) - 1;
+    how.threads = workers_for_operands(options) - 1;
     if (options->from == NULL && options->to == NULL &&
         !format_is_binary(choice_of_form(options)) &&
         options->hints.column_types == NULL) {

@@ -46,22 +46,6 @@ static void on_merge_failure(void *context, const struct qres_failure *what) {
     task->code = fault_say(&fault, what->file);
 }
 
-/* The size of a directory or a pattern is unknown until the merge lists it. */
-static uint64_t count_merge_threads(const struct options *options) {
-    uint64_t size = 0;
-
-    for (size_t i = 0; i < options->operand_count; i++) {
-        struct platform_status status;
-
-        if (platform_stat(options->operands[i], &status) != 0 ||
-            status.kind != PLATFORM_REGULAR) {
-            return QRES_WORKERS_MAX;
-        }
-        size += status.size;
-    }
-    return 1 + size / THREAD_INPUT_SIZE;
-}
-
 static struct merge_request begin_merging(struct merging *task,
                                           const struct options *options,
                                           size_t operand_count) {
@@ -97,9 +81,7 @@ static struct merge_request begin_merging(struct merging *task,
                     .context = task,
                     .time = options->time,
                     .time_format = options->time_format,
-                    .threads = workers_choose(options->threads,
-                                              count_merge_threads(options)) -
-                               1,
+                    .threads = workers_for_operands(options) - 1,
                     .prior = options->prior,
                     .hints = &options->hints},
         .group_rows = options->group,

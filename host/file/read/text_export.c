@@ -288,6 +288,7 @@ struct export_ahead {
     struct printer *printer;
     struct export_slot *slots;
     size_t next_place;
+    size_t end_place;
 };
 
 static int decline_group(const struct qres_file *file, struct fault *fault,
@@ -326,7 +327,7 @@ static int take_place(void *context, uint32_t index, bool *more) {
     struct export_ahead *ahead = context;
     struct export_slot *slot = &ahead->slots[index];
 
-    *more = ahead->next_place < ahead->printer->index.places.count;
+    *more = ahead->next_place < ahead->end_place;
     if (*more && slot->job.in == NULL) {
         *more = open_export_slot(slot, ahead->printer) == QRES_OK;
     }
@@ -376,15 +377,22 @@ static int write_place(void *context, uint32_t index) {
 
 /* Advances printer->next_place as far as the row groups have no findings. */
 static int export_groups_ahead(struct printer *printer, uint32_t workers) {
-    struct export_ahead ahead = {
-        .printer = printer, .slots = calloc(workers + 1u, sizeof *ahead.slots)};
-    const struct qres_pipeline pipeline = {&ahead, workers + 1, take_place,
+    struct export_ahead ahead = {.printer = printer};
+    /* A spare slot would cost the memory of another decoder. */
+    const struct qres_pipeline pipeline = {&ahead, workers, take_place,
                                            print_place, write_place};
-    int result = ahead.slots != NULL
-                     ? qres_pipeline_run(&pipeline, printer->job->threads)
-                     : QRES_OK;
+    int result;
 
-    for (uint32_t i = 0; ahead.slots != NULL && i <= workers; i++) {
+    ahead.next_place = printer_find_place(printer, printer->first_row);
+    ahead.end_place = printer_find_place(printer, printer->end_row - 1);
+    ahead.end_place += ahead.end_place < printer->index.places.count;
+    if (ahead.next_place + 1 >= ahead.end_place ||
+        (ahead.slots = calloc(workers, sizeof *ahead.slots)) == NULL) {
+        return QRES_OK;
+    }
+    printer->next_place = ahead.next_place;
+    result = qres_pipeline_run(&pipeline, printer->job->threads);
+    for (uint32_t i = 0; i < workers; i++) {
         struct export_slot *slot = &ahead.slots[i];
 
         if (slot->job.in != NULL) {
@@ -401,7 +409,7 @@ static int export_groups_ahead(struct printer *printer, uint32_t workers) {
 /* Rewritten text depends on the rows before it. */
 static bool has_independent_groups(const struct printer *printer) {
     return printer->source.kind == SOURCE_CSV &&
-           printer->index.places.count > 1 &&
+           printer->first_row < printer->end_row &&
            !(printer->is_verbatim && printer->source.rewrite != NULL) &&
            is_stateless_utf8(&printer->encoding);
 }
