@@ -247,13 +247,14 @@ test("dates with two readings are text", () => {
   table.close();
 });
 
-test("a two-digit year is not in the future", () => {
-  const year = new Date().getUTCFullYear() + 5 - 100;
-  const text = csvOf("day,level", 15, (i) => [`${13 + i}/03/${year % 100}`, i]);
+test("two-digit years are 1950 to 2049", () => {
+  for (const year of [1950, 2049]) {
+    const text = csvOf("day,level", 15, (i) => [`${13 + i}/03/${year % 100}`, i]);
 
-  for (const table of [qres.open(text), decoder.open(qres.compress(text))]) {
-    assert.equal(table.times()[0], Date.UTC(year, 2, 13));
-    table.close();
+    for (const table of [qres.open(text), decoder.open(qres.compress(text))]) {
+      assert.equal(table.times()[0], Date.UTC(year, 2, 13));
+      table.close();
+    }
   }
 });
 
