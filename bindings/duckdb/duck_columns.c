@@ -200,21 +200,12 @@ static bool fill_microseconds(const struct duck_column *column,
                               const struct duck_slice *slice, int64_t *out) {
     const int64_t *values =
         (const int64_t *)slice->cells->values + slice->first;
-    size_t count = slice->count;
 
-    for (size_t i = 0; i < count; i++) {
-        int64_t ns = values[i];
-
-        out[i] = ns / 1000;
-        if (ns % 1000 != 0 && ns != INT64_MIN) {
-            return duck_fail(
-                call, DUCK_ERROR_INPUT_INVALID,
-                "%s: column \"%s\" has timestamps finer than a "
-                "microsecond; use read_qres(..., nanoseconds=true)",
-                slice->path, column->name);
-        }
-    }
-    return true;
+    return kernel_divide_exactly(values, slice->count, 1000, out) ||
+           duck_fail(call, DUCK_ERROR_INPUT_INVALID,
+                     "%s: column \"%s\" has timestamps finer than a "
+                     "microsecond; use read_qres(..., nanoseconds=true)",
+                     slice->path, column->name);
 }
 
 static void fill_rescaled(struct duck_column column, const int64_t *values,

@@ -178,6 +178,7 @@ struct duck_source *duck_source_open(struct duck_table *table,
     if (source == NULL) {
         return NULL;
     }
+    batch_pool_enable();
     source->reader.call = call;
     if (add_inputs(source, table, call, is_confined)) {
         struct qres_dataset_plan plan = plan_dataset(table, source);

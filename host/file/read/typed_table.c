@@ -295,32 +295,31 @@ static int print_strings(const struct qres_shape *shape, const int64_t *cells,
 }
 
 /*
- * Lists the distinct cells, and replaces each cell by its index. Returns their
- * number, or 0 and the cells as they were if a dictionary cannot hold them.
+ * Lists the distinct cells, and gives each row the code of its cell. Returns
+ * their number, or 0 if a dictionary cannot hold them.
  */
-static size_t index_shaped_cells(int64_t *cells, size_t count,
-                                 int64_t distinct[BATCH_WORDS_MAX]) {
-    uint16_t slots[1 << NUMBER_SLOT_BITS] = {0}; /* an index plus 1 */
+static size_t index_shaped_cells(const int64_t *cells, size_t count,
+                                 int64_t distinct[BATCH_WORDS_MAX],
+                                 uint32_t *codes) {
+    uint16_t slots[1 << NUMBER_SLOT_BITS] = {0}; /* a code plus 1 */
     size_t found = 0;
 
     for (size_t i = 0; i < count; i++) {
-        size_t at = (size_t)((uint64_t)cells[i] * HASH_MULTIPLIER >>
+        int64_t cell = cells[i];
+        size_t at = (size_t)((uint64_t)cell * HASH_MULTIPLIER >>
                              (64 - NUMBER_SLOT_BITS));
 
-        while (slots[at] != 0 && distinct[slots[at] - 1] != cells[i]) {
-            at = (at + 1) % (1 << NUMBER_SLOT_BITS);
-        }
-        if (slots[at] == 0 && found == BATCH_WORDS_MAX) {
-            while (i-- != 0) {
-                cells[i] = distinct[cells[i]];
+        while (slots[at] == 0 || distinct[slots[at] - 1] != cell) {
+            if (slots[at] != 0) {
+                at = (at + 1) % (1 << NUMBER_SLOT_BITS);
+            } else if (found == BATCH_WORDS_MAX) {
+                return 0;
+            } else {
+                distinct[found++] = cell;
+                slots[at] = (uint16_t)found;
             }
-            return 0;
         }
-        if (slots[at] == 0) {
-            distinct[found++] = cells[i];
-            slots[at] = (uint16_t)found;
-        }
-        cells[i] = slots[at] - 1;
+        codes[i] = slots[at] - 1u;
     }
     return found;
 }
@@ -338,19 +337,19 @@ static int append_shaped(const struct qres_shape *shape, const int64_t *cells,
 
 /* Names such as "pump-7" are stored as numbers, but are still a dictionary. */
 static int gather_shaped(struct typed_table *table,
-                         const struct qres_shape *shape, int64_t *cells,
+                         const struct qres_shape *shape, const int64_t *cells,
                          size_t count, struct batch_column *out) {
     int64_t distinct[BATCH_WORDS_MAX];
-    size_t found = index_shaped_cells(cells, count, distinct);
+    size_t found;
 
+    RETURN_IF_ERROR(ARRAY_RESERVE(&table->ends, count));
+    found = NATIVE_ONLY(true)
+                ? index_shaped_cells(cells, count, distinct, table->ends.items)
+                : 0;
     if (found == 0) {
         return append_shaped(shape, cells, count, out);
     }
     RETURN_IF_ERROR(append_shaped(shape, distinct, found, &table->words));
-    RETURN_IF_ERROR(ARRAY_RESERVE(&table->ends, count));
-    for (size_t i = 0; i < count; i++) {
-        table->ends.items[i] = (uint32_t)cells[i];
-    }
     return batch_column_gather(out, &table->words, table->ends.items, count,
                                SIZE_MAX);
 }
