@@ -379,6 +379,24 @@ static int sort_by_runs(struct scratch scratch, const int64_t *keys,
     return 1;
 }
 
+/* Two keys, as of nulls and values: both counters stay in registers. */
+static void sort_two_keys(const int64_t *keys, int64_t least, uint16_t *order,
+                          size_t count) {
+    size_t low = 0;
+    size_t high = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        high += keys[i] == least;
+    }
+    for (size_t i = 0; i < count; i++) {
+        size_t is_low = keys[i] == least;
+
+        order[high + ((low - high) & (0 - is_low))] = (uint16_t)i;
+        low += is_low;
+        high += 1 - is_low;
+    }
+}
+
 static int sort_quickly(struct scratch scratch, const int64_t *keys,
                         uint16_t *order, size_t count) {
     value_bounds bounds;
@@ -392,6 +410,10 @@ static int sort_quickly(struct scratch scratch, const int64_t *keys,
         return 1;
     }
     bounds = qres_scan_bounds(keys, count);
+    if (bounds.span == 1) {
+        sort_two_keys(keys, bounds.least, order, count);
+        return 1;
+    }
     return (bounds.span >> key_digit_bits(count) != 0 &&
             sort_by_counting(scratch, keys, order, count)) ||
            sort_by_prefix(scratch, keys, bounds, order, count);
