@@ -186,7 +186,7 @@ static uint32_t list_short_strings(struct typed_slice slice,
 
         size += cell.size;
         if (cell.text != NULL &&
-            (last.text - (cell.text + cell.size) < 8 || size / 7 > i + 64)) {
+            (last.text - (cell.text + cell.size) < 8 || size / 16 > i + 64)) {
             return i;
         }
         strings[i] = cell;

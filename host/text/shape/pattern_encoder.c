@@ -19,6 +19,8 @@
 #define STRINGS_MIN       16
 #define MODEL_SAMPLE_SIZE 1024 /* bytes */
 #define PATTERNS_MAX      1024
+#define WIDE_HEX_DIGITS   8
+#define WIDE_SAMPLE_COUNT 256 /* strings */
 #define RUN_DIGITS_MAX    17
 #define COMBINED_MAX      ((uint64_t)1 << 60) /* radix product of a series */
 #define JOINED_FIELDS_MAX 60 /* follows from radices of at least 2 */
@@ -122,7 +124,8 @@ static unsigned scan_field(struct splitter *splitter, size_t at,
     const unsigned base = syntax.letter != 0 ? 16 : 10;
     bool is_fraction = at != 0 && splitter->rests[0].text[at - 1] == '.';
     bool is_padded = false;
-    unsigned carries = 0; /* bit 4: a digit is above 9 */
+    /* Bit 4: a digit is above 9, or the field is too long to be made decimal. */
+    unsigned carries = syntax.digits_max == WIDE_HEX_DIGITS ? 16 : 0;
 
     for (size_t i = 0; i < count; i++) {
         const uint8_t *text = splitter->rests[i].text + at;
@@ -155,7 +158,7 @@ static void read_field(struct splitter *splitter, size_t at,
     size_t longest = 0;
     unsigned style = scan_field(splitter, at, &longest);
     int64_t base = (style & QRES_STYLE_HEX) != 0 ? 16 : 10;
-    /* Fields that can contain letters have at most two digits. */
+    /* Decimal fields that could contain letters have at most two digits. */
     int64_t excess = splitter->syntax.letter != 0 ? 16 - base : 0;
     int64_t powers[RUN_DIGITS_MAX + 1] = {1};
     int64_t low = INT64_MAX;
@@ -503,6 +506,28 @@ void qres_text_forms_offer(struct qres_text_forms *forms,
     }
 }
 
+/*
+ * Whether a sample is as small in long hexadecimal fields as in pairs of
+ * digits. Random identifiers are, and then have a quarter of the fields.
+ */
+static bool suits_wide_fields(const struct qres_cell *cells, size_t count,
+                              struct field_syntax pairs,
+                              struct qres_buffer *page) {
+    const struct field_syntax wide = {WIDE_HEX_DIGITS, pairs.letter,
+                                      pairs.level};
+    size_t size;
+
+    if (count < 16 * WIDE_SAMPLE_COUNT ||
+        pack_patterns(cells + count / 2, WIDE_SAMPLE_COUNT, wide, 4, page) !=
+            QRES_OK) {
+        return false;
+    }
+    size = page->size;
+    return pack_patterns(cells + count / 2, WIDE_SAMPLE_COUNT, pairs, 4,
+                         page) == QRES_OK &&
+           size <= page->size;
+}
+
 /* Tries hexadecimal fields only where decimal ones give many patterns. */
 static int pack_patterns_briefly(const struct qres_cell *cells, size_t count,
                                  uint8_t level, struct qres_buffer *page) {
@@ -515,6 +540,9 @@ static int pack_patterns_briefly(const struct qres_cell *cells, size_t count,
 
     if (result != QRES_E_LIMIT || hex.letter == 0) {
         return result;
+    }
+    if (suits_wide_fields(cells, count, hex, page)) {
+        hex.digits_max = WIDE_HEX_DIGITS;
     }
     result = pack_patterns(cells, count, hex, count / 2, page);
     /* Pairs of digits give numbers of varying length too many patterns. */
