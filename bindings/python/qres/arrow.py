@@ -10,7 +10,6 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any, Optional
-from urllib.parse import unquote
 
 from ._native import ffi, lib
 from .calls import Calls, text_of
@@ -127,5 +126,8 @@ def origin_item(origin: Optional[str], key: str) -> Optional[str]:
     if not origin:
         return None
     tag, *items = origin.split(";")
-    pairs = (item.partition("=") for item in items if tag == "arrow")
+    if tag != "arrow":
+        return None
+    from urllib.parse import unquote  # slow to import, and few files need it
+    pairs = (item.partition("=") for item in items)
     return next((unquote(value) for name, _, value in pairs if name == key), None)

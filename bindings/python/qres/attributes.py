@@ -7,7 +7,6 @@ import contextlib
 import json
 from collections.abc import Sequence
 from typing import Any, Optional
-from urllib.parse import quote
 
 import numpy as np
 
@@ -105,6 +104,7 @@ def arrow_note(note: bytes, pairs: Attributes) -> bytes:
     known = [item.partition(b"=")[0].decode("latin-1") for item in items]
     if not pairs or len(items) > 1 and PAIRS_KEY not in known:
         return note
+    from urllib.parse import quote  # see origin_item
     added = {ARROW_KEY: json.dumps(attrs)}
     if pack_attrs(attrs) != list(pairs):
         added[PAIRS_KEY] = json.dumps(pairs, separators=(",", ":"))

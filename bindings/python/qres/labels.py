@@ -171,9 +171,8 @@ def make_index(pandas: Any, labels: list[Any], traits: Traits) -> Any:
         index = pandas.Index(labels, dtype, tupleize_cols=False)
         if "unit" in traits:  # pandas 2.0 ignores that of the dtype
             index = index.as_unit(traits["unit"])
-        if set(map(type, labels)) == {str} and traits.get("dtype", "").startswith(
-                "str") or all(pandas.isna(old) is True or old == new
-                              for old, new in zip(labels, index.tolist())):
+        if all(pandas.isna(old) is True or old == new
+               for old, new in zip(labels, index.tolist())):
             return apply_traits(pandas, index, traits)
     try:
         return pandas.Index(labels)

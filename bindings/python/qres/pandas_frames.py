@@ -6,6 +6,7 @@ among the types that pandas has for it.
 
 import contextlib
 import datetime
+import functools
 from typing import Any, Optional
 
 import numpy as np
@@ -196,6 +197,11 @@ def to_level(pandas: Any, array: Array, field: Field, flavor: str,
     return codes, apply_traits(pandas, level, traits)
 
 
+@functools.lru_cache(maxsize=8)  # the files of one source have the same names
+def named_header(pandas: Any, names: tuple[str, ...], dtype: str) -> Any:
+    return make_index(pandas, list(names), {"dtype": dtype})
+
+
 def column_index(pandas: Any, labels: list[Any], note: Note) -> Any:
     count = len(note.header)
     if note.has_levels and all(isinstance(one, tuple) and len(one) == count
@@ -216,6 +222,10 @@ def column_index(pandas: Any, labels: list[Any], note: Note) -> Any:
             levels.append(level)
             codes.append([places.get(one, -1) for one in parts])
         index = pandas.MultiIndex(levels, codes)
+    elif count == 1 and set(map(type, labels)) == {str} and list(note.header[0]) == [
+            "dtype"]:
+        index = named_header(pandas, tuple(labels), note.header[0]["dtype"])
+        index = index.copy(deep=True)
     else:
         index = make_index(pandas, labels, note.header[0] if count == 1 else {})
     if len(note.levels) == index.nlevels:

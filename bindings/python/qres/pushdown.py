@@ -7,7 +7,6 @@ too many rows but never too few. The caller applies its whole predicate again.
 from collections.abc import Iterable
 from dataclasses import dataclass
 from decimal import Decimal
-from fractions import Fraction
 from typing import TYPE_CHECKING, Any, Optional, Union
 
 from ._native import ffi, lib
@@ -51,9 +50,10 @@ def either(left: list[Clause], right: list[Clause]) -> list[Clause]:
             if len(one + other) <= ALTERNATIVES_MAX][:ALTERNATIVES_MAX]
 
 
-def integer_scalar(value: Fraction, kind: int) -> Optional[dict[str, Any]]:
-    is_exact = value.denominator == 1 and -1 << 63 <= value < 1 << 63
-    return {"kind": kind, "integer": int(value)} if is_exact else None
+def integer_scalar(kind: int, value: int, divisor: int = 1) -> Optional[dict[str, Any]]:
+    quotient, rest = divmod(value, divisor)
+    is_exact = not rest and -1 << 63 <= quotient < 1 << 63
+    return {"kind": kind, "integer": quotient} if is_exact else None
 
 
 def to_scalar(value: Value, kind: int, logical: Logical) -> Optional[dict[str, Any]]:
@@ -66,18 +66,19 @@ def to_scalar(value: Value, kind: int, logical: Logical) -> Optional[dict[str, A
             return None
         return {"kind": kind, "text": ffi.new("char[]", value), "size": len(value)}
     if isinstance(value, Time):
-        count = Fraction(value.nanoseconds)
+        count = value.nanoseconds
         if value.is_timestamp and kind >= lib.QRES_TIME:
-            return integer_scalar(count, lib.QRES_TIME) or integer_scalar(
-                count / 1000, lib.QRES_TIME_US)
+            return integer_scalar(lib.QRES_TIME, count) or integer_scalar(
+                lib.QRES_TIME_US, count, 1000)
         if not value.is_timestamp and kind < lib.QRES_TIME and logical.time_unit:
-            return integer_scalar(count / NANOSECONDS[logical.time_unit], kind)
+            return integer_scalar(kind, count, NANOSECONDS[logical.time_unit])
     elif logical.type == "decimal":
         if isinstance(value, Decimal) and value.is_finite():
-            return integer_scalar(Fraction(value) * 10 ** logical.scale, kind)
+            numerator, denominator = value.as_integer_ratio()
+            return integer_scalar(kind, numerator * 10 ** logical.scale, denominator)
     elif kind < lib.QRES_TIME and not logical.time_unit:
         if isinstance(value, int):
-            return integer_scalar(Fraction(value), lib.QRES_I64)
+            return integer_scalar(lib.QRES_I64, value)
         # Engines round larger integers before they compare them with a float.
         if isinstance(value, float) and (kind <= lib.QRES_F32 or abs(value) < 2 ** 53):
             return {"kind": lib.QRES_F64, "real": value}
