@@ -10,7 +10,10 @@
 
 #include "fault.h"
 #include "header_cache.h"
+#include "native_only.h"
+#include "pattern_page.h"
 #include "rewrite.h"
+#include "small_table.h"
 #include "source_format.h"
 #include "table_restorer.h"
 #include "text_csv.h"
@@ -44,6 +47,23 @@ static void survey_shape(struct encoding_survey *survey,
     }
 }
 
+/* `part` has words or, with `has_list`, escapes. */
+static bool is_ascii_part(const struct qres_buffer *part, bool has_list) {
+    return part->size == 0 ||
+           qres_text_page_is_ascii(qres_cell_after(
+               qres_buffer_view(part),
+               qres_text_page_offset(part->data, part->size, has_list)));
+}
+
+static bool is_ascii_column(const struct qres_table_column *column) {
+    return (column->shape.kind == QRES_SHAPE_WORDS
+                ? is_ascii_part(&column->text, false)
+                : column->shape.kind < QRES_SHAPE_WORDS ||
+                      qres_text_page_is_ascii(
+                          qres_buffer_view(&column->text))) &&
+           is_ascii_part(&column->escapes, true);
+}
+
 /* The numbers of the group need not be decoded. */
 static void survey_group(struct encoding_survey *survey,
                          const struct qres_table_group *group) {
@@ -58,6 +78,9 @@ static void survey_group(struct encoding_survey *survey,
         struct qres_column_cells cells = {0};
 
         survey_shape(survey, &group->column[i].shape);
+        if (NATIVE_ONLY(is_ascii_column(&group->column[i]))) {
+            continue;
+        }
         result = qres_column_texts_open(&cells, &group->column[i], group->rows,
                                         odd.count, true, &text);
         if (result == QRES_OK) {

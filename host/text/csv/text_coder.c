@@ -15,6 +15,7 @@
 
 #include "pattern_page.h"
 #include "text_csv_private.h"
+#include "text_encoding.h"
 
 #if defined(__SSE2__)
 #include <emmintrin.h>
@@ -485,20 +486,43 @@ static int unpack_model(struct qres_reader *reader, uint8_t form, size_t count,
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): pattern pages do not nest */
-static int unpack_patterns(struct qres_reader *reader, size_t count,
-                           struct qres_buffer *text, struct u32_array *ends) {
-    struct qres_patterns patterns = {0};
+static int read_patterns(struct qres_reader *reader, size_t count,
+                         struct qres_patterns *patterns) {
     size_t pattern_count = qres_reader_size(reader, count);
     size_t size = qres_reader_size(reader, reader->size);
     const uint8_t *page = qres_reader_bytes(reader, size);
-    int result = reader->error;
 
-    if (result == QRES_OK) {
-        result = size != 0 && page[0] == QRES_PAGE_PATTERN
-                     ? QRES_E_DATA
-                     : qres_text_unpack(page, size, pattern_count,
-                                        &patterns.text, &patterns.ends);
+    if (reader->error != QRES_OK) {
+        return reader->error;
     }
+    return size != 0 && page[0] == QRES_PAGE_PATTERN
+               ? QRES_E_DATA
+               : qres_text_unpack(page, size, pattern_count, &patterns->text,
+                                  &patterns->ends);
+}
+
+bool qres_text_page_is_ascii(struct qres_cell page) {
+    struct qres_reader reader = {.data = page.text, .size = page.size};
+    struct qres_patterns patterns = {0};
+    uint8_t mode = qres_reader_u8(&reader);
+    bool is_ascii = mode == PAGE_RAW
+                        ? text_ascii_size(page) == page.size
+                        : mode == QRES_PAGE_PATTERN &&
+                              read_patterns(&reader, QRES_TABLE_ROWS_MAX,
+                                            &patterns) == QRES_OK &&
+                              qres_patterns_are_ascii(&patterns);
+
+    qres_buffer_free(&patterns.text);
+    ARRAY_FREE(&patterns.ends);
+    return is_ascii;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): pattern pages do not nest */
+static int unpack_patterns(struct qres_reader *reader, size_t count,
+                           struct qres_buffer *text, struct u32_array *ends) {
+    struct qres_patterns patterns = {0};
+    int result = read_patterns(reader, count, &patterns);
+
     if (result == QRES_OK) {
         result = qres_pattern_expand(reader, &patterns, count, text, ends);
     }

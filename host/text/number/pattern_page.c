@@ -13,6 +13,7 @@
 #include "native_only.h"
 #include "qres/fix.h"
 #include "qres/transform.h"
+#include "text_encoding.h"
 #include "text_table.h"
 
 #define FIELD_TEXT_MAX 20 /* decimal digits of 2^64 - 1 */
@@ -173,6 +174,23 @@ static int parse_step(struct qres_reader *pattern, size_t series_count,
                    step->source >= series_count
                ? QRES_E_DATA
                : pattern->error;
+}
+
+bool qres_patterns_are_ascii(const struct qres_patterns *patterns) {
+    struct qres_reader pattern = {.data = patterns->text.data};
+    struct pattern_step step;
+
+    for (size_t i = 0; i < patterns->ends.count; i++) {
+        pattern.size = patterns->ends.items[i];
+        while (pattern.position < pattern.size) {
+            if (parse_step(&pattern, SIZE_MAX, &step) != QRES_OK ||
+                text_ascii_size((struct qres_cell){pattern.data + step.from,
+                                                   step.size}) != step.size) {
+                return false;
+            }
+        }
+    }
+    return true;
 }
 
 /* Appends steps up to the pattern's end, or KEPT_STEPS_MAX of them. */

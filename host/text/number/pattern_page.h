@@ -37,6 +37,10 @@ int qres_text_series_put(const int64_t *values, size_t count, unsigned level,
 /* Reads a series and appends it to `values`, an array of int64_t. */
 int qres_text_series_get(struct qres_reader *reader, struct u64_array *values);
 
+bool qres_patterns_are_ascii(const struct qres_patterns *patterns);
+/* Whether a text page is known to be ASCII without decoding its strings. */
+bool qres_text_page_is_ascii(struct qres_cell page);
+
 /* Like qres_text_unpack; `reader` is at the first series of the page. */
 int qres_pattern_expand(struct qres_reader *reader,
                         const struct qres_patterns *patterns, size_t count,
