@@ -45,7 +45,7 @@ static void measure(const struct qres_column *of, const int64_t *cells,
 }
 
 /* Notes the group, with a record for each column to be filled in. */
-static int note_group(struct check *check, const struct file_group *group,
+static int note_group(struct check *check, uint32_t row_count,
                       struct seen_group *seen) {
     uint32_t count = check->reader.schema.column_count;
 
@@ -54,12 +54,12 @@ static int note_group(struct check *check, const struct file_group *group,
     seen->place.offset = check->chunk.offset;
     seen->place.schema_offset = check->reader.schema_offset;
     seen->place.size = check->chunk.view.size;
-    seen->place.row_count = group->view.row_count;
+    seen->place.row_count = row_count;
     check->group_count++;
     check->group_total++;
     check->page_total += count;
-    check->rows += group->view.row_count;
-    return ARRAY_RESIZE(&check->cells, group->view.row_count);
+    check->rows += row_count;
+    return ARRAY_RESIZE(&check->cells, row_count);
 }
 
 /* The pages of a text table have been decoded already. */
@@ -102,13 +102,63 @@ static int check_group(struct check *check, struct fault *fault) {
 
     RETURN_IF_ERROR(
         file_reader_group(&check->reader, &check->chunk, &group, fault));
-    RETURN_IF_ERROR(fault_code(fault, note_group(check, &group, seen)));
+    RETURN_IF_ERROR(
+        fault_code(fault, note_group(check, group.view.row_count, seen)));
     if (kind->is_table) {
         RETURN_IF_ERROR(kind->load_group(&walk, NULL, &row_count, fault));
     }
     RETURN_IF_ERROR(
         measure_group_pages(check, &group, seen->columns.items, fault));
     return kind->is_table ? kind->verify_group(&walk, fault) : QRES_OK;
+}
+
+/*
+ * Passes the next chunk if another check has taken it. That one compares the
+ * row group with its INDEX record, so this one can rely on the record.
+ */
+static bool pass_taken_group(struct check *check) {
+    struct seen_group *seen = &check->groups[check->group_count % SEEN_MAX];
+    struct file_reader *reader = &check->reader;
+    uint64_t offset = reader->offset + reader->current;
+    const struct indexed_group *listed =
+        page_directory_at(&check->directory, offset);
+    bool is_taken;
+
+    if (listed == NULL || listed->column_count != reader->schema.column_count ||
+        listed->group.size - 1 >= reader->in->size - offset) {
+        return false;
+    }
+    platform_mutex_lock(&check->shared->lock);
+    is_taken = offset < check->shared->next_offset;
+    check->shared->next_offset =
+        is_taken ? check->shared->next_offset : offset + 1;
+    platform_mutex_unlock(&check->shared->lock);
+    check->chunk.offset = offset;
+    check->chunk.view.size = (size_t)listed->group.size;
+    if (!is_taken) {
+        return false;
+    }
+    if (note_group(check, listed->group.row_count, seen) != QRES_OK) {
+        check_note(check, &(struct fault){.result = QRES_E_MEMORY});
+        return false;
+    }
+    memcpy(seen->columns.items, listed->columns,
+           listed->column_count * sizeof *listed->columns);
+    file_reader_seek(reader, offset + listed->group.size);
+    return true;
+}
+
+/* Advances to the next own chunk; false once any of the checks has a fault. */
+static bool find_own_chunk(struct check *check) {
+    struct shared_groups *shared = check->shared;
+    bool has_fault;
+
+    while (check->fault_count == 0 && pass_taken_group(check)) {
+    }
+    platform_mutex_lock(&shared->lock);
+    has_fault = shared->has_fault |= check->fault_count != 0;
+    platform_mutex_unlock(&shared->lock);
+    return !has_fault;
 }
 
 static int check_page_checksums(const struct check *check,
@@ -329,6 +379,9 @@ void check_all(struct check *check, struct input *in,
         return;
     }
     while (result == QRES_OK || goes_on(check, result, lost && faulty)) {
+        if (NATIVE_ONLY(check->shared != NULL && !find_own_chunk(check))) {
+            return;
+        }
         lost = faulty;
         memset(&fault, 0, sizeof fault);
         check->chunk.view.size = 0;

@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base_platform.h"
 #include "fault.h"
 #include "page_directory.h"
 #include "source_format.h"
@@ -27,8 +28,19 @@ struct seen_group {
     ARRAY(struct qres_index_column) columns;
 };
 
+/*
+ * Several checks of one file can divide its listed row groups. Together they
+ * tell only whether the file has a fault, and they all stop at the first.
+ */
+struct shared_groups {
+    struct platform_mutex lock;
+    uint64_t next_offset; /* earlier row groups are taken */
+    bool has_fault;
+};
+
 struct check {
-    struct qres_crew crew; /* decodes pages; zeroed: no threads */
+    struct shared_groups *shared; /* or NULL */
+    struct qres_crew crew;        /* decodes pages; zeroed: no threads */
     struct file_reader reader;
     struct page_directory directory;
     struct file_chunk chunk;
