@@ -322,17 +322,23 @@ int merge_note_times(struct merge_job *merge, size_t index,
     const struct qres_field *field;
     struct time_columns own;
     struct time_key placed;
+    bool is_other;
 
     RETURN_IF_ERROR(check_time_note(merge, file));
     if (merge->request.adds_columns_only || file->info.row_count == 0 ||
         (merge->input_count == 1 && !merge_needs_times(merge))) {
         return QRES_OK;
     }
-    RETURN_IF_ERROR(files_row_time(file, &own, &merge->fault));
+    RETURN_IF_ERROR(files_current_time(file, &own, &merge->fault));
     placed = place_time_key(own.key, places);
-    if (times->key.count != 0 &&
-        (!time_key_same_columns(&placed, &times->key) ||
-         has_completed_key(&times->key, &own))) {
+    is_other = times->key.count != 0 &&
+               (!time_key_same_columns(&placed, &times->key) ||
+                has_completed_key(&times->key, &own));
+    /* Only these cases depend on a rival, whose search decodes rows. */
+    if (is_other || merge_removes_rows(merge)) {
+        RETURN_IF_ERROR(files_row_time(file, &own, &merge->fault));
+    }
+    if (is_other) {
         RETURN_IF_ERROR(impose_time_columns(merge, index, file, places, &own));
     }
     if (own.key.count == 0) {

@@ -199,6 +199,10 @@ static int read_input_batches(struct typed_merge *typed, typed_merge_step *step,
     qres_rows_close(typed->values);
     RETURN_IF_ERROR(
         files_rows_open(typed->file, &part, false, &typed->values, fault));
+    if (typed->values->threads != NULL) { /* not new ones for each input */
+        file_reader_lend(&typed->values->printer.reader,
+                         &typed->merge->pack.crew);
+    }
     if (typed->file->printer.source.kind == SOURCE_CSV) {
         RETURN_IF_ERROR(files_rows_open(typed->file, &as_text, false,
                                         &typed->texts, fault));
@@ -256,6 +260,32 @@ static int read_touched_batches(struct typed_merge *typed,
                                 : QRES_OK;
 }
 
+/* Whether no value of the input can change a type or be refused. */
+static bool has_settled_types(const struct typed_merge *typed) {
+    const struct qres_file *file = typed->file;
+
+    for (uint32_t i = 0; i < file->info.field_count; i++) {
+        uint32_t column = typed->places[i];
+        struct batch_type own =
+            batch_type_of(&file->fields[i], &file->types[i]);
+        struct batch_type type;
+
+        if (column == COLUMN_NONE || !typed->has_values[column]) {
+            return false;
+        }
+        type = batch_schema_type(&typed->schema, column);
+        if (own.kind != type.kind || own.logical != type.logical ||
+            own.time_unit != type.time_unit ||
+            own.precision != type.precision || own.scale != type.scale ||
+            own.has_zone != type.has_zone) {
+            return false;
+        }
+    }
+    /* Writing the result then finds any damage. */
+    return file->printer.source.kind == SOURCE_TYPED &&
+           merge_has_result(typed->merge) && !merge_edits_rows(typed->merge);
+}
+
 static int read_typed_input(struct typed_merge *typed, typed_merge_step *step) {
     struct merge_job *merge = typed->merge;
     const struct qres_file *file = typed->file;
@@ -295,7 +325,8 @@ static int read_typed_input(struct typed_merge *typed, typed_merge_step *step) {
     typed->has_text_input |= file->printer.source.kind == SOURCE_CSV;
     merge->inputs[typed->input].row_count = file->info.row_count;
     if (file->info.field_count == 0 ||
-        (typed->input == 0 && typed->trusts_first)) {
+        (typed->input == 0 && typed->trusts_first) ||
+        (step == typed_merge_survey && has_settled_types(typed))) {
         return QRES_OK;
     }
     return typed->input == 0 && merge->groups.is_used
