@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base_json.h"
+#include "directories.h"
 #include "file_task.h"
 #include "interrupt.h"
 #include "thread_option.h"
@@ -245,6 +246,43 @@ static bool confirm_task(struct task *task, enum command_id command) {
             claim_output_log(task, &task->fault) == QRES_OK);
 }
 
+static bool has_same_directory(const char *a, const char *b) {
+    size_t size = (size_t)(platform_base_name(a) - a);
+
+    return size == (size_t)(platform_base_name(b) - b) &&
+           memcmp(a, b, size) == 0;
+}
+
+/* With -r, a directory is synced after its last output, before the summary. */
+static enum exit_code sync_left_directory(const struct task *task,
+                                          struct task_run *run) {
+    enum exit_code code = EXIT_CODE_DONE;
+    struct fault fault = {0};
+
+    if (run->unsynced != NULL &&
+        (task->item->is_last ||
+         (task->out.place != NULL &&
+          !has_same_directory(task->out.place, run->unsynced)))) {
+        if (folder_keep(run->unsynced, &fault) != QRES_OK) {
+            code = fault_say(&fault, run->unsynced);
+        }
+        free(run->unsynced);
+        run->unsynced = NULL;
+    }
+    return code;
+}
+
+/* A JSON report tells a program that one file is done, and a log is deleted. */
+static void defer_directory_sync(struct task *task, struct task_run *run) {
+    if (task->result == QRES_OK && task->options->recursive &&
+        !task->options->json && !task->item->is_last &&
+        task->out.place != NULL && task->tail.rows.size == 0) {
+        run->unsynced =
+            run->unsynced != NULL ? run->unsynced : strdup(task->out.place);
+        task->out.defers_sync = run->unsynced != NULL;
+    }
+}
+
 static enum exit_code finish_task(struct task *task,
                                   const struct task_run *run) {
     if (task->result == QRES_OK &&
@@ -264,6 +302,7 @@ static enum exit_code run_task(const struct options *options,
     struct task_run *run = context;
     struct task *task = item->prepared;
     struct task own;
+    enum exit_code synced;
     enum exit_code code;
 
     if (task != NULL && !confirm_task(task, run->command)) {
@@ -275,10 +314,12 @@ static enum exit_code run_task(const struct options *options,
         start_task(task, options, item, run, false);
     }
     task->json = json;
+    synced = sync_left_directory(task, run);
+    defer_directory_sync(task, run);
     code = finish_task(task, run);
     close_task(task);
     free(item->prepared);
-    return code;
+    return code != EXIT_CODE_DONE ? code : synced;
 }
 
 struct qres_threads *open_task_threads(const struct task *task,

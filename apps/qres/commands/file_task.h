@@ -68,6 +68,7 @@ struct task_run {
     struct dialect_memo dialects;
     struct source_memo sources;
     struct plan_history *plans; /* compress, with several files; or NULL */
+    char *unsynced; /* an output whose directory awaits its sync; or NULL */
 };
 
 static inline const char *plural(uint64_t count) {

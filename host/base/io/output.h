@@ -87,6 +87,8 @@ struct output {
     /* Set by the caller: never link or restore the old file, either of which
      * changes its st_ctime. A failed commit may then leave the new file. */
     bool skips_backup;
+    /* Set by the caller, who syncs the directory unless a file was replaced. */
+    bool defers_sync;
     uint64_t old_size; /* of the file that is appended to */
     uint64_t size;     /* bytes so far */
     uint64_t sent;     /* of them on their way to the disk */

@@ -135,7 +135,8 @@ static int give_name(struct output *output, struct fault *fault) {
     free(output->temporary);
     output->temporary = NULL;
     output->is_named = true;
-    return folder_sync(output->place) == 0
+    return (output->defers_sync && !output->has_replaced) ||
+                   folder_sync(output->place) == 0
                ? QRES_OK
                : output_blame(fault, "cannot sync the parent directory");
 }
