@@ -36,6 +36,11 @@ size_t json_quote(const uint8_t *text, size_t size, char *out) {
         char piece[8];
         size_t written;
 
+        if (text[i] >= ' ' && text[i] <= '~' && text[i] != '"' &&
+            text[i] != '\\') {
+            out[used++] = (char)text[i++];
+            continue;
+        }
         i += json_escape_next(text + i, size - i, piece, &written);
         memcpy(out + used, piece, written);
         used += written;
