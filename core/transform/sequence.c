@@ -75,6 +75,7 @@ int qres_frame_init(struct page_frame *frame,
 
     put_indexes(rows, 0, count);
     frame->page_work = context->page_work;
+    frame->totals = NULL;
     frame->root.rows = rows;
     frame->root.operands = &frame->operands;
     frame->root.count = (uint32_t)count;
@@ -93,20 +94,33 @@ int qres_frame_init(struct page_frame *frame,
     return QRES_OK;
 }
 
-/* Sums a signal between the rows of consecutive values, in either direction. */
-static const int16_t *gather_signal(struct page_frame *frame,
-                                    const struct sequence *sequence,
-                                    const int16_t *signal, uint16_t *totals) {
-    uint16_t *sums = SCRATCH_ARRAY(&frame->scratch, uint16_t, sequence->count);
-    size_t row =
-        SCAN_VECTORS(total_signal_vectors(signal, frame->root.count, totals));
+static void total_signal(const int16_t *signal, size_t count,
+                         uint16_t *totals) {
+    size_t row = SCAN_VECTORS(total_signal_vectors(signal, count, totals));
     uint16_t total = row != 0 ? totals[row - 1] : 0;
 
-    for (; row < frame->root.count; row++) {
+    for (; row < count; row++) {
         total = (uint16_t)(total + signal[row]);
         totals[row] = total;
     }
-    total = 0;
+}
+
+/* Sums a signal between the rows of consecutive values, in either direction. */
+static const int16_t *gather_signal(struct page_frame *frame,
+                                    const struct sequence *sequence,
+                                    unsigned reference, uint16_t *totals) {
+    uint16_t *sums = SCRATCH_ARRAY(&frame->scratch, uint16_t, sequence->count);
+    int is_summed = frame->totals != NULL && reference < frame->total_count;
+    uint16_t total = 0;
+
+    if (frame->totals != NULL) {
+        totals = frame->totals + (size_t)reference * frame->root.count;
+        frame->total_count += is_summed ? 0u : 1u;
+    }
+    if (!is_summed) {
+        total_signal(frame->links->references[reference], frame->root.count,
+                     totals);
+    }
     for (size_t i = 0; i < sequence->count; i++) {
         uint16_t next = totals[sequence->rows[i]];
 
@@ -130,12 +144,9 @@ void qres_frame_leaf(struct page_frame *frame, const struct sequence *sequence,
     leaf->prior = frame->column->prior;
     leaf->reference_count = (uint8_t)signal_count;
     for (unsigned i = 0; i < signal_count; i++) {
-        const int16_t *signal = frame->links->references[i];
-
-        links->references[i] =
-            sequence->rows == frame->root.rows
-                ? signal
-                : gather_signal(frame, sequence, signal, totals);
+        links->references[i] = sequence->rows == frame->root.rows
+                                   ? frame->links->references[i]
+                                   : gather_signal(frame, sequence, i, totals);
     }
 }
 

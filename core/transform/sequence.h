@@ -85,6 +85,9 @@ struct page_frame {
     const struct qres_column *column;
     const struct qres_page_links *links;
     void *page_work;
+    /* Running sums of the signals, [references][root.count]; or NULL. */
+    uint16_t *totals;
+    unsigned total_count; /* of the signals that are summed there */
 };
 
 static inline unsigned number_format_of(unsigned type) {

@@ -40,6 +40,22 @@ static void write_signal(const struct page_frame *frame,
     }
 }
 
+/*
+ * Each series of a page would sum the whole signals again. Their sums are kept
+ * in the memory that only a step of the greatest depth needs, until one occurs.
+ */
+static size_t totals_size(const struct page_frame *frame) {
+    _Static_assert(QRES_REFERENCES_MAX * sizeof *frame->totals <= 16,
+                   "the sums fit the memory of one step");
+    return (size_t)frame->root.count * frame->column->reference_count *
+           sizeof *frame->totals;
+}
+
+static void release_totals(struct page_frame *frame) {
+    frame->totals = NULL;
+    frame->scratch.end += totals_size(frame);
+}
+
 int qres_step_decode(struct step_decoder *decoder,
                      const struct sequence *sequence) {
     struct scratch saved = decoder->frame.scratch;
@@ -47,6 +63,9 @@ int qres_step_decode(struct step_decoder *decoder,
         SCRATCH_ARRAY(&decoder->frame.scratch, struct tree_step, 1);
     struct sequence copy = *sequence;
 
+    if (copy.depth + 1 == STEP_DEPTH_MAX) {
+        release_totals(&decoder->frame);
+    }
     if (++copy.depth > STEP_DEPTH_MAX ||
         ++decoder->step_count > STEP_COUNT_MAX ||
         !read_step(&decoder->in, step) ||
@@ -107,6 +126,8 @@ int qres_transform_decode(const struct qres_page_output *output,
     if (qres_frame_init(frame, context, operands, output->count) != QRES_OK) {
         return QRES_E_ARG;
     }
+    frame->scratch.end -= totals_size(frame);
+    frame->totals = (void *)frame->scratch.end;
     frame->root.values = output->cells;
     frame->root.is_main = 1;
     decoder->level_end = output->level_end;
