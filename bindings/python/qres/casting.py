@@ -99,10 +99,10 @@ def cast_times(values: Array, dtype: "np.dtype[Any]") -> Optional[Array]:
     if old is None or new is None or old == new or not values.size:
         return cast_exactly(values, dtype)
     if old < new:
-        cast = np.empty(len(values), dtype)
-        source, out = (ffi.from_buffer("int64_t[]", np.require(one, None, "CA").view("i8"))
-                       for one in (values, cast))
-        is_exact = lib.kernel_divide_exactly(source, len(cast), new // old, out)
+        cast = np.empty(values.shape, dtype)
+        source, out = (ffi.from_buffer("int64_t[]", one.view("i8"))
+                       for one in (np.require(values, None, ["C", "A"]), cast))
+        is_exact = lib.kernel_divide_exactly(source, cast.size, new // old, out)
         return cast if is_exact else None
     counts = values.view("i8")[~np.isnat(values)]
     reach = max(-int(counts.min(initial=0)), int(counts.max(initial=0)))

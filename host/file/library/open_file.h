@@ -89,13 +89,13 @@ struct qres_file {
     bool omits_rows;       /* only counts malformed ones; the caller decides */
     bool is_spent;         /* the bytes of a pipe were handed on */
     bool is_known;         /* it was tried: see files_know */
-    struct fault fault;    /* why it could not be */
+    bool has_directory;    /* see files_directory */
+    bool has_printer;
+    struct fault fault;            /* why it could not be */
     struct files_details *details; /* what qres_file_details found; or NULL */
     struct time_columns inferred_times; /* see typed_infer_times */
-    bool has_directory;                 /* see files_directory */
     struct page_directory directory;
     _Atomic(struct group_cache *) cache; /* NULL while a read has it */
-    bool has_printer;
     struct print_job job;
     struct qres_counts counts;
     struct printer printer; /* never printed from: what is known of columns */

@@ -20,7 +20,7 @@
 #define SHAPE_RUN_COUNT    128 /* words that are parsed together */
 #define SHAPE_SAMPLE_COUNT 256
 
-/* The sample that shows strings to be distinct: the first rows, then a stride. */
+/* The sample that tests for distinct strings: first rows, then a stride. */
 #define DISTINCT_FIRST_ROWS 2048
 #define DISTINCT_STRIDE     16
 

@@ -18,7 +18,7 @@
 
 #define POOLED_BITS_MIN 15
 #define POOLED_BITS_MAX 24
-#define RESIDENT_MAX    ((size_t)64 << 20) /* the system may take what is more */
+#define RESIDENT_MAX    ((size_t)64 << 20) /* the system may take the rest */
 #define POOL_SIZE_MAX   ((size_t)512 << 20)
 
 struct pooled_block {

@@ -124,7 +124,7 @@ static unsigned scan_field(struct splitter *splitter, size_t at,
     const unsigned base = syntax.letter != 0 ? 16 : 10;
     bool is_fraction = at != 0 && splitter->rests[0].text[at - 1] == '.';
     bool is_padded = false;
-    /* Bit 4: a digit is above 9, or the field is too long to be made decimal. */
+    /* Bit 4: a digit is above 9, or the field is too long for decimal. */
     unsigned carries = syntax.digits_max == WIDE_HEX_DIGITS ? 16 : 0;
 
     for (size_t i = 0; i < count; i++) {
