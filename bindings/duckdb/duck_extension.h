@@ -231,11 +231,14 @@ bool duck_column_fill(const struct duck_column *column, struct duck_call call,
 #define DUCK_WORDS_MAX 128 /* more take longer to import than they save */
 
 /*
- * Like duck_column_fill for a VARCHAR slice with `words`. The thread's importer
- * is created on demand, and the caller destroys it.
+ * Hands over all rows of a VARCHAR batch with `words`. The importer is created
+ * on demand, and the caller destroys it.
  */
-bool duck_words_pass(struct duck_call call, const struct duck_slice *slice,
-                     duck_vector vector, duck_arrow_importer *importer);
+bool duck_words_import(struct duck_call call, const struct duck_slice *batch,
+                       size_t vector_size, duck_arrow_importer *importer);
+/* Fills a vector with the next of those rows. Each must be passed. */
+bool duck_words_pass(struct duck_call call, duck_arrow_importer importer,
+                     duck_vector vector);
 
 /* ---- duck_constants.c ---------------------------------------------------- */
 

@@ -10,7 +10,7 @@
 #include "duck_extension.h"
 
 #define SEARCH_MAX_MS       250  /* CPU time without output; see find_rows */
-#define DICTIONARY_ROWS_MIN 1024 /* of a vector; fewer are copied faster */
+#define DICTIONARY_ROWS_MIN 1024 /* of a batch; fewer are copied faster */
 
 /* The source of one vector of the output. */
 struct scan_output {
@@ -36,8 +36,9 @@ struct duck_worker {
     struct qres_scan *scan;     /* that of the current row group, or NULL */
     uint64_t group;
     struct qres_batch batch;
-    uint64_t row;                 /* the next one to emit */
-    duck_arrow_importer importer; /* or NULL */
+    size_t capacity;                      /* of a vector */
+    uint64_t row;                         /* the next one to emit */
+    ARRAY(duck_arrow_importer) importers; /* by output; each may be NULL */
     struct duck_reader reader;
 };
 
@@ -149,9 +150,10 @@ void duck_worker_free(void *state) {
     qres_scan_close(worker->scans[0]);
     qres_scan_close(worker->scans[1]);
     duck_reader_close(&worker->reader);
-    if (worker->importer != NULL) {
-        duck.arrow_importer_destroy(&worker->importer);
+    for (size_t i = 0; i < worker->importers.count; i++) {
+        duck.arrow_importer_destroy(&worker->importers.items[i]);
     }
+    ARRAY_FREE(&worker->importers);
     free(worker);
 }
 
@@ -266,17 +268,25 @@ static size_t fill_aggregates(struct duck_execution *execution,
     return duck_has_failed(call) ? 0 : slice.count;
 }
 
-static bool fill_vector(struct duck_worker *worker,
-                        const struct duck_column *column, struct duck_call call,
-                        const struct duck_slice *slice, duck_vector vector) {
-    size_t word_count =
-        slice->words != NULL ? batch_column_rows(slice->words) : SIZE_MAX;
+static bool fill_vector(struct duck_worker *worker, uint64_t index,
+                        struct duck_call call, const struct duck_slice *slice,
+                        duck_vector vector) {
+    const struct duck_column *column = worker->execution->outputs[index].column;
+    struct duck_slice batch = *slice;
 
-    return call.api->has_dictionaries && column->type == DUCK_TYPE_VARCHAR &&
-                   word_count <= DUCK_WORDS_MAX &&
-                   slice->count >= DICTIONARY_ROWS_MIN
-               ? duck_words_pass(call, slice, vector, &worker->importer)
-               : duck_column_fill(column, call, slice, vector);
+    batch.count = (size_t)worker->batch.row_count;
+    if (!call.api->has_dictionaries || column->type != DUCK_TYPE_VARCHAR ||
+        slice->words == NULL || batch.count < DICTIONARY_ROWS_MIN ||
+        batch_column_rows(slice->words) > DUCK_WORDS_MAX) {
+        return duck_column_fill(column, call, slice, vector);
+    }
+    if (slice->first == 0 &&
+        !(duck_check_memory(call, ARRAY_PAD(&worker->importers, index + 1)) &&
+          duck_words_import(call, &batch, worker->capacity,
+                            &worker->importers.items[index]))) {
+        return false;
+    }
+    return duck_words_pass(call, worker->importers.items[index], vector);
 }
 
 size_t duck_worker_fill(struct duck_worker *worker,
@@ -291,6 +301,7 @@ size_t duck_worker_fill(struct duck_worker *worker,
         return fill_aggregates(execution, call, chunk);
     }
     worker->execution = execution;
+    worker->capacity = (size_t)capacity;
     if (worker->row == worker->batch.row_count && !find_rows(worker, call)) {
         return 0;
     }
@@ -308,7 +319,7 @@ size_t duck_worker_fill(struct duck_worker *worker,
         }
         slice.cells = &worker->batch.cells[output->cells];
         slice.words = dataset_scan_words(worker->scan, output->cells);
-        if (!fill_vector(worker, output->column, call, &slice,
+        if (!fill_vector(worker, i, call, &slice,
                          call.api->get_vector(chunk, i))) {
             return 0;
         }

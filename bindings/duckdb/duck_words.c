@@ -12,7 +12,7 @@ static void on_schema_release(struct ArrowSchema *schema) {
     schema->release = NULL;
 }
 
-static void create_importer(struct duck_call call,
+static void create_importer(struct duck_call call, size_t vector_size,
                             duck_arrow_importer *importer) {
     struct ArrowSchema words = {
         .format = "U", .name = "", .release = on_schema_release};
@@ -28,7 +28,8 @@ static void create_importer(struct duck_call call,
                                 .children = &columns,
                                 .release = on_schema_release};
 
-    duck.arrow_importer_create(call.context, &table, 0, importer, call.error);
+    duck.arrow_importer_create(call.context, &table, vector_size, importer,
+                               call.error);
 }
 
 static int make_indices(const struct duck_slice *slice,
@@ -78,24 +79,30 @@ static int make_coded_array(const struct duck_slice *slice,
     return result;
 }
 
-bool duck_words_pass(struct duck_call call, const struct duck_slice *slice,
-                     duck_vector vector, duck_arrow_importer *importer) {
+bool duck_words_import(struct duck_call call, const struct duck_slice *batch,
+                       size_t vector_size, duck_arrow_importer *importer) {
     struct ArrowArray array = {0};
+
+    if (*importer == NULL) {
+        create_importer(call, vector_size, importer);
+    }
+    if (duck_check_memory(call, make_coded_array(batch, &array)) &&
+        !duck_has_failed(call)) {
+        duck.arrow_importer_append(*importer, &array, true, true, call.error);
+    }
+    arrow_array_release(&array);
+    return !duck_has_failed(call);
+}
+
+bool duck_words_pass(struct duck_call call, duck_arrow_importer importer,
+                     duck_vector vector) {
     duck_data_chunk chunk = NULL;
     duck_vector imported = NULL;
 
-    if (*importer == NULL) {
-        create_importer(call, importer);
-    }
-    if (duck_check_memory(call, make_coded_array(slice, &array)) &&
-        !duck_has_failed(call) &&
-        duck.arrow_importer_append(*importer, &array, true, true, call.error) ==
-            0 &&
-        duck.arrow_importer_next_chunk(*importer, &chunk, call.error) == 0 &&
+    if (duck.arrow_importer_next_chunk(importer, &chunk, call.error) == 0 &&
         duck.data_chunk_get_vector(chunk, 0, &imported, call.error) == 0) {
         duck.vector_reference(vector, imported, call.error);
     }
     duck.data_chunk_destroy(&chunk);
-    arrow_array_release(&array);
     return !duck_has_failed(call);
 }
