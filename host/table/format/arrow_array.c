@@ -241,11 +241,15 @@ static bool are_arrow_strings(const struct arrow_type *type,
     return is_valid;
 }
 
-/* `text` has ARROW_SLACK_SIZE more bytes, so that all moves have one size. */
-static void store_arrow_views(const int64_t *offsets, const uint8_t *text,
-                              uint64_t count, uint8_t *views) {
+/*
+ * Moves the short strings out of `text`, and returns its remaining size. It has
+ * ARROW_SLACK_SIZE more bytes, so that each view reads as many.
+ */
+static int64_t store_arrow_views(const int64_t *offsets, uint8_t *text,
+                                 uint64_t count, uint8_t *views) {
     static const uint8_t masks[2 * ARROW_INLINE_MAX] = {
         255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255};
+    uint32_t size = 0;
 
     for (uint64_t row = 0; row < count; row++) {
         uint32_t view[4] = {(uint32_t)(offsets[row + 1] - offsets[row])};
@@ -259,10 +263,15 @@ static void store_arrow_views(const int64_t *offsets, const uint8_t *text,
             view[3] &= mask[2];
         } else {
             view[2] = 0; /* the number of the buffer */
-            view[3] = (uint32_t)offsets[row];
+            view[3] = size;
+            if (size != offsets[row]) {
+                memmove(text + size, text + offsets[row], view[0]);
+            }
+            size += view[0];
         }
         memcpy(views + row * sizeof view, view, sizeof view);
     }
+    return size;
 }
 
 static int copy_arrow_strings(const struct arrow_type *type,
@@ -274,15 +283,16 @@ static int copy_arrow_strings(const struct arrow_type *type,
     bool has_views = type->layout == ARROW_LAYOUT_VIEWS;
     void *out = add_arrow_buffer(array, is_wide ? offsets : NULL,
                                  (count + !has_views) * type->width);
-    const uint8_t *text =
+    uint8_t *text =
         add_arrow_buffer(array, cells->values, (uint64_t)offsets[count]);
 
     if (out == NULL || text == NULL) {
         return QRES_E_MEMORY;
     }
     if (has_views) {
-        store_arrow_views(offsets, text, count, out);
-        out = add_arrow_buffer(array, &offsets[count], sizeof *offsets);
+        int64_t size = store_arrow_views(offsets, text, count, out);
+
+        out = add_arrow_buffer(array, &size, sizeof size);
         return out != NULL ? QRES_OK : QRES_E_MEMORY;
     }
     for (uint64_t row = 0; !is_wide && row <= count; row++) {
