@@ -49,7 +49,7 @@ def javascript_cases(inputs: Inputs) -> Iterator[Case]:
          "times": ("`times()`", "hyparquet"),
          "texts": ("`texts()` of the stations", "hyparquet"),
          "compress": ("Compress the first 4 MB of the CSV file", "zlib's gzip"),
-         "restore": ("Restore them", "zlib's gzip")})
+         "restore": ("Restore 4 MB of the CSV file", "zlib's gzip")})
 
 
 def c_cases(inputs: Inputs) -> Iterator[Case]:
