@@ -84,7 +84,7 @@ endif()
 # Where threads are watched for races, the cases that have some.
 if(QRES_SANITIZE STREQUAL thread)
   foreach(case compress_threads decompress_threads_damaged files_threads
-               columns_threads)
+               columns_threads cat_threads info_large)
     qres_test(cli.${case} GROUP threads COMMAND ${run_cli} ${case})
   endforeach()
 endif()
