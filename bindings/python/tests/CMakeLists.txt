@@ -96,8 +96,12 @@ foreach(name duckdb datasets random_datasets)
   long_python_test(${name} QRES_MUTATIONS=3000 QRES_SEEDS=20
     ${run} ${tests}/test_${name}.py ${product})
 endforeach()
-long_python_test(engines_on_s3 ${run} ${tests}/engines_on_s3.py ${product})
-long_python_test(spark ${tests}/with_spark.sh ${venv} ${product})
+qres_test(long.python.engines_on_s3 LABELS long:engines
+  COMMAND ${run} ${tests}/engines_on_s3.py ${product})
+qres_test(long.python.spark LABELS long:engines
+  COMMAND ${tests}/with_spark.sh ${venv} ${product})
+set_tests_properties(long.python.engines_on_s3 long.python.spark
+  PROPERTIES FIXTURES_REQUIRED wheel)
 foreach(version 1.4.0 1.5.0 1.5.6 2.0.0)
   long_python_test(duckdb_${version} QRES_MUTATIONS=3000 QRES_SEEDS=3
     ${tests}/with_duckdb.sh ${system_venv} ${version} ${product})
