@@ -1,9 +1,9 @@
-# mypy: allow-subclassing-any
 """spark_source.py: reads and writes tables through Spark's Python data source API.
 
 The reader has no `pushFilters`. Spark 4.3 keeps the partitions of a filtered query for
 later queries of the same frame, which would then lose rows.
 """
+# mypy: allow-subclassing-any
 
 import functools
 import json
