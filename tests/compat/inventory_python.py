@@ -16,7 +16,8 @@ def signature(name, function):
     parameters = inspect.signature(function).parameters.values()
     yield name
     for index, each in enumerate(parameters):
-        place = "by name" if each.kind == each.KEYWORD_ONLY else f"at {index}"
+        is_named = each.kind in (each.KEYWORD_ONLY, each.VAR_KEYWORD)
+        place = "by name" if is_named else f"at {index}"
         default = "" if each.default is each.empty else f" = {each.default!r}"
         yield f"{name} takes {each.name} {place}{default}"
     yield " ".join([name, "needs", *(each.name for each in parameters
