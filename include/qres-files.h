@@ -381,8 +381,6 @@ struct qres_details {
     const char *last_time;
     const struct qres_stored_column *columns; /* [column_count] */
     uint64_t column_count;
-    /* The row groups that `coded_as`, `pages` and `forward_pages` describe. */
-    uint64_t sampled_groups;
 };
 
 /*

@@ -118,6 +118,12 @@ int qres_arrow_write(const char *path, struct ArrowArrayStream *stream,
 const char *qres_file_encoding(const struct qres_file *file);
 
 /*
+ * Returns the number of row groups that `coded_as`, `pages` and `forward_pages`
+ * of qres_file_details describe; 0 if that fails.
+ */
+uint64_t qres_file_sampled_groups(const struct qres_file *file);
+
+/*
  * After qres_file_info or qres_file_details, returns NULL, or a warning if a
  * column name may be wrong: the encoding is doubtful, or bytes are invalid in
  * it. Reading such a name or cell fails without the option `partial`. The

@@ -80,6 +80,7 @@ static void print_json(struct json *json, const char *name,
                        const struct qres_file *file,
                        const struct qres_details *details) {
     const char *encoding = qres_file_encoding(file);
+    uint64_t sampled = qres_file_sampled_groups(file);
     uint64_t first = details->first_line;
 
     json_open(json, NULL, '{');
@@ -92,8 +93,8 @@ static void print_json(struct json *json, const char *name,
     json_bool(json, "complete", details->is_complete != 0);
     json_count(json, "rows", details->row_count);
     json_count(json, "groups", details->group_count);
-    if (details->sampled_groups != details->group_count) {
-        json_count(json, "sampled_groups", details->sampled_groups);
+    if (sampled != details->group_count) {
+        json_count(json, "sampled_groups", sampled);
     }
     json_count(json, "rows_per_group", details->group_rows);
     json_count(json, "schemas", details->schema_count);
@@ -214,6 +215,7 @@ static void print_lines(const struct qres_details *details) {
 static void print_text(const char *name, const struct qres_file *file,
                        const struct qres_details *details) {
     const char *encoding = qres_file_encoding(file);
+    uint64_t sampled = qres_file_sampled_groups(file);
     uint64_t count = details->column_count;
     uint64_t own =
         count - (count != 0 && (strcmp(details->origin, "csv") == 0 ||
@@ -237,10 +239,10 @@ static void print_text(const char *name, const struct qres_file *file,
     print_times(details);
     print_lines(details);
     info_preamble_print(file);
-    if (details->sampled_groups != details->group_count) {
+    if (sampled != details->group_count) {
         print_visible("encodings: from %" PRIu64 " of %" PRIu64
                       " row groups; `qres verify` checks all for damage\n",
-                      details->sampled_groups, details->group_count);
+                      sampled, details->group_count);
     }
     (void)putchar('\n');
     for (uint64_t i = 0; i < count; i++) {

@@ -42,6 +42,7 @@ struct files_details {
     struct fault fault;                 /* why there is no more */
     struct qres_stored_column *columns; /* [known.column_count] */
     ARRAY(struct stored) stored;        /* empty until a schema was read */
+    uint64_t sampled_groups;
     struct time_columns times;
     struct typed_table typed; /* owns the units of a typed table */
     char first_time[QRES_MOMENT_TEXT_SIZE];
@@ -347,7 +348,7 @@ static int take_group(struct walk *walk, const struct file_chunk *chunk,
     }
     table_encoding_group(&walk->encoding, &walk->table, &walk->reader, chunk);
     count_group(walk->known, group.view.row_count);
-    walk->known->sampled_groups++;
+    walk->own->sampled_groups++;
     for (uint32_t i = 0; i < walk->reader.schema.column_count; i++) {
         struct file_page page;
 
@@ -744,6 +745,13 @@ int qres_file_details(const struct qres_file *file,
         *details = &own->known;
     }
     return files_fail_at(file, &own->fault, error);
+}
+
+uint64_t qres_file_sampled_groups(const struct qres_file *file) {
+    const struct qres_details *details = NULL;
+
+    (void)qres_file_details(file, &details, NULL);
+    return details != NULL ? keep(file, NULL)->sampled_groups : 0;
 }
 
 const char *qres_file_encoding(const struct qres_file *file) {
