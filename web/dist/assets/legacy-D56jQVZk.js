@@ -1,0 +1,1 @@
+import{Qn as e}from"./index-CfsJk5Hf.js";e();
