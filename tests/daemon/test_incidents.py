@@ -60,7 +60,8 @@ def one_cause_is_one_event_even_after_a_crash(node):
     server = Influx(node, *GROUPED, QRES_CLOCK=clock(NOON))
     server.write(fault)
     journal = node.state / "alerts/journal"
-    node.wait_for(lambda: journal.exists() and journal.read_bytes().endswith(b"\t2\n"))
+    # The state 2 is "reported". An update of the history may append a line after it.
+    node.wait_for(lambda: journal.exists() and b"\t2\n" in journal.read_bytes())
     assert server.metric("qres_incidents_total") == 1
     node.wait_for(lambda: node.status()["notifications"]["queued"] == 0)
     node.crash(server.process)
