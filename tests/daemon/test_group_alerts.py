@@ -62,11 +62,17 @@ class Scripts:
         return self.swarm.node(number)["committee"]
 
     def expect_stall(self, numbers: Iterable[int], cause: str, *members: int) -> None:
-        def is_named(number: int) -> bool:
-            stall = self.committee(number)["stall"] or {}
-            return (stall.get("cause"), stall.get("members")) == (cause, [*members])
+        stalls: dict[int, Any] = {}
 
-        self.run_until(lambda: all(map(is_named, numbers)), cause)
+        def are_named() -> bool:
+            stalls.update({n: self.committee(n)["stall"] or {} for n in numbers})
+            return all((stall.get("cause"), stall.get("members")) == (cause, [*members])
+                       for stall in stalls.values())
+
+        try:
+            self.run_until(are_named, cause)
+        except AssertionError as error:
+            raise AssertionError(f"{error}; the last stalls: {stalls}") from error
 
     def expect_warning(self, number: int, cause: str, member: int) -> None:
         self.run_until(lambda: [(cause, member)] == [
@@ -232,11 +238,13 @@ def a_corrupt_upload_gives_one_event(directory: Path) -> None:
         swarm.start(1, *HOOK)
         swarm.start(2)
         swarm.preloads.append(named_library("damaged_upload"))
+        (directory / "wrong-key").touch()  # early, to show that it spares the links
         swarm.start(3)
-        (directory / "wrong-key").touch()
         scripts.expect_stall((1, 2, 3), "group_fault", 1, 2, 3)
         scripts.run_until(lambda: "group-fault fleet" in events(), "the event")
-        assert swarm.metric(1, "qres_training_group_faults_total") >= 5
+        # A step that a member misses prolongs the stall, but has no sum to check.
+        scripts.run_until(lambda: swarm.metric(
+            1, "qres_training_group_faults_total") >= 5, "five faults")
         assert swarm.log(1).count("spoiled the sum of the group of node 1") == 1
         assert "warning: a wrong key or a corrupt upload" in check(swarm, 1).stdout
 

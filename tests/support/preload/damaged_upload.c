@@ -12,13 +12,18 @@ typedef unsigned long long length;
 #define CALL_NEXT(name, ...)                                                   \
     ((__typeof__(&name))dlsym(RTLD_NEXT, #name))(__VA_ARGS__)
 
-/* The offered public key does not match the secret. */
+/*
+ * The offered public key does not match the secret. The key of a link, which
+ * follows its secret in struct qres_link_pair, stays intact: a member whose
+ * handshakes fail uploads nothing.
+ */
 int crypto_scalarmult_curve25519(byte *out, const byte *secret,
                                  const byte *point) {
     static const byte base[32] = {9};
     int result = CALL_NEXT(crypto_scalarmult_curve25519, out, secret, point);
+    int is_offer = memcmp(point, base, 32) == 0 && out != secret + 32;
 
-    out[0] ^= memcmp(point, base, 32) == 0 && access("wrong-key", F_OK) == 0;
+    out[0] ^= is_offer && access("wrong-key", F_OK) == 0;
     return result;
 }
 
