@@ -23,10 +23,11 @@ class HttpRecorder(Recorder):
     """A running recorder that serves HTTP on a port of the system's choice."""
 
     def __init__(
-        self, folder: str | Path, *words: str, program: str | Path = "qresd"
+        self, folder: str | Path, *words: str, program: str | Path = "qresd",
+        **variables: str,
     ) -> None:
         super().__init__(BUILD, folder)
-        self.start("--http", "0", *words, program=program)
+        self.start("--http", "0", *words, program=program, **variables)
         self.wait_for_http()
 
     def ask(

@@ -10,11 +10,12 @@ import select
 import signal
 import socket
 import sys
+import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
-from harness import HANG_LIMIT_S, NAMES, Response, tap, wait_until
+from harness import HANG_LIMIT_S, NAMES, NOON, Response, clock, tap, wait_until
 from http_api import HttpRecorder, Listener
 
 FULL = {"Authorization": "Bearer 0123456789abcdef-full"}
@@ -29,12 +30,12 @@ ROW_COUNT = 3000  # of 4 KB each, which is more than the sockets hold
 class Server(HttpRecorder):
     """A recorder with both tokens, and the connections that a case keeps open."""
 
-    def __init__(self, folder: Path, *words: str) -> None:
+    def __init__(self, folder: Path, *words: str, **variables: str) -> None:
         for name, header in (("full", FULL), ("read", READ)):
             (folder / name).touch(0o600)
             (folder / name).write_text(header["Authorization"].split()[1])
         tokens = ("--token-file", "full", "--read-token-file", "read")
-        super().__init__(folder, "--influx", "yes", *tokens, *words)
+        super().__init__(folder, "--influx", "yes", *tokens, *words, **variables)
         self.clients = ExitStack()
 
     def connect(self) -> socket.socket:
@@ -70,10 +71,11 @@ class Server(HttpRecorder):
 
 
 @contextmanager
-def server(*words: str) -> Iterator[Server]:
-    with tap.temporary_directory() as folder, Server(folder, *words) as it, it.clients:
-        yield it
-        it.stop()
+def server(*words: str, **variables: str) -> Iterator[Server]:
+    with tap.temporary_directory() as folder:
+        with Server(folder, *words, **variables) as it, it.clients:
+            yield it
+            it.stop()
 
 
 def head(line: str, headers: dict[str, str], size: int = 0) -> bytes:
@@ -240,24 +242,37 @@ def wait_for_a_process_is_limited() -> None:
         os.mkfifo(it.state / "archive/m/2026-12-20.qres")
         for _ in range(4):
             it.send(f"GET {SAMPLES}", READ)
-        children = Path(f"/proc/{it.process.pid}/task/{it.process.pid}/children")
-        wait_until(lambda: len(children.read_text().split()) >= 4, "the processes")
+        wait_until(lambda: len(list_children(it)) >= 4, "the processes")
         answer = it.ask_while(200, "/query?q=SHOW+DATABASES", "GET", None, FULL)
         assert (answer.status, answer.json()["code"]) == (503, "busy"), answer.body
 
 
-def query_processes_are_reused_and_exit() -> None:
+def list_children(it: Server) -> set[str]:
+    pid = it.process.pid
+    return set(Path(f"/proc/{pid}/task/{pid}/children").read_text().split())
+
+
+def query_processes_are_reused() -> None:
+    """Also after a pause, and while another token has its own process."""
     with server() as it:
-        children = Path(f"/proc/{it.process.pid}/task/{it.process.pid}/children")
+        def run(text: str, status: int, headers: dict[str, str] = FULL) -> set[str]:
+            assert it.ask(f"/query?q={text}", headers=headers).status == status
+            return list_children(it)
 
-        def run(text: str, status: int) -> set[str]:
-            assert it.ask(f"/query?q={text}", headers=FULL).status == status
-            return set(children.read_text().split())
+        def outlasts_a_refresh() -> bool:
+            before = run("SHOW+DATABASES", 200) & run("SHOW+DATABASES", 200, READ)
+            time.sleep(1.5)
+            return bool(before & run("SHOW", 400))
 
-        wait_until(lambda: run("SHOW+DATABASES", 200) & run("SHOW", 400), "a reuse")
+        wait_until(outlasts_a_refresh, "a reuse")
         assert it.ask("/write", "POST", b'm s="new"', FULL).status == 204
         assert b"new" in it.ask("/query?q=SELECT+s+FROM+m", headers=FULL).body
-        wait_until(lambda: not children.read_text(), "the exit of the idle process")
+
+
+def idle_query_processes_exit() -> None:
+    with server(QRES_CLOCK=clock(NOON, 60)) as it:
+        assert it.ask("/query?q=SHOW+DATABASES", headers=FULL).status == 200
+        wait_until(lambda: not list_children(it), "the exit of the idle process")
 
 
 def http_1_0_needs_no_host() -> None:
@@ -281,7 +296,8 @@ CASES = (
     stalled_downloads_yield_a_process,
     slow_downloads_finish_if_nobody_waits,
     wait_for_a_process_is_limited,
-    query_processes_are_reused_and_exit,
+    query_processes_are_reused,
+    idle_query_processes_exit,
     refuses_before_the_body,
     posted_queries_have_their_own_memory,
     websockets_leave_room,

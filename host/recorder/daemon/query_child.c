@@ -5,6 +5,7 @@
  */
 #include "recorder_daemon_private.h"
 
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,6 +25,7 @@
 #include "wall_clock.h"
 
 #define PIECE_SIZE  65536
+#define RELEASE_MS  1000 /* without a query, until free memory is returned */
 #define DAY_MS      INT64_C(86400000)
 #define TIME_MAX_MS INT64_C(9000000000000) /* fits 64 bits as nanoseconds */
 
@@ -447,6 +449,10 @@ int influxql_print(char **words) {
     heap_retain();
     for (; has_query && answer_influxql(words, false, &cache);
          words = next + 1) {
+        if (poll(&(struct pollfd){STDIN_FILENO, POLLIN, 0}, 1, RELEASE_MS) ==
+            0) {
+            heap_release();
+        }
         for (size_t i = 0; has_query && i <= INFLUXQL_ARGUMENT_COUNT; i++) {
             has_query =
                 getdelim(&next[i], &sizes[i], '\0', stdin) > 0 && !feof(stdin);

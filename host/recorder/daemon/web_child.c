@@ -1,8 +1,8 @@
 /*
  * web_child.c: streams the output of a query process to an HTTP client.
  *
- * Module: recorder/daemon. Starting a process costs more than a small query, so
- * one that has answered InfluxQL waits briefly for another query.
+ * Module: recorder/daemon. Starting a process and indexing the log cost more
+ * than a small query, so one that has answered InfluxQL waits for another.
  */
 #include <signal.h>
 #include <stdlib.h>
@@ -13,6 +13,7 @@
 #include "own_program.h"
 #include "protocol_http.h"
 #include "recorder_daemon_private.h"
+#include "wall_clock.h"
 
 #define WAITING_MAX    128 /* a dashboard queries all of its panels at once */
 #define WORD_COUNT_MAX (HTTP_WORDS_MOST + 4)
@@ -24,9 +25,11 @@
 
 #define WAIT_MAX_S 60   /* for a process, unless max-query-seconds is less */
 #define CHECK_MS   100  /* between two looks at the queue */
-#define IDLE_MS    1000 /* until an idle process exits */
 #define SLOW_MS    2000 /* that a slow client has delayed its response in all */
 #define STALLED_MS 5000 /* since a stalled client last accepted bytes */
+
+/* An idle process outlasts the refresh interval of most dashboards. */
+#define IDLE_MS 65000
 
 /* A request that waits for a process, or for its output. */
 struct reader {
@@ -213,7 +216,7 @@ static void launch(struct reader *reader, struct query_process *process) {
 
 /*
  * Returns an idle process that has received the request, a free place, or NULL.
- * Other idle processes make room. Different tokens never share a process.
+ * Then idle processes make room. Different tokens never share a process.
  */
 static struct query_process *assign_process(const struct reader *reader) {
     struct query_process *place = NULL;
@@ -224,12 +227,16 @@ static struct query_process *assign_process(const struct reader *reader) {
         if (each->child == NULL) {
             place = each;
         } else if (each->reader == NULL && each->reuse_count != 0 &&
-                   reader->is_influxql && each->caller == reader->caller &&
-                   write(child_descriptor(each->child), reader->words,
-                         reader->words_size) == (ssize_t)reader->words_size) {
-            return each;
+                   reader->is_influxql && each->caller == reader->caller) {
+            if (write(child_descriptor(each->child), reader->words,
+                      reader->words_size) == (ssize_t)reader->words_size) {
+                return each;
+            }
+            retire_if_idle(each);
         }
-        retire_if_idle(each);
+    }
+    for (size_t i = 0; place == NULL && i < QUERY_PROCESS_MAX; i++) {
+        retire_if_idle(&reader->web->readers.processes[i]);
     }
     return place;
 }
@@ -313,7 +320,8 @@ static void on_check(uv_timer_t *timer) {
         struct query_process *each = &web->readers.processes[i];
 
         has_idle |= each->child != NULL && each->reader == NULL;
-        if (uv_now(timer->loop) - each->idle_ms >= IDLE_MS) {
+        if (uv_now(timer->loop) - each->idle_ms >=
+            IDLE_MS / wall_clock_speed()) {
             retire_if_idle(each);
         }
     }
