@@ -202,6 +202,30 @@ def test_neighbouring_rows_are_decoded_once(directory):
         list(threads.map(check, range(60_000, 70_000, 101)))
 
 
+MEMORY_SCRIPT = """
+import sys, qres
+def resident_mib():
+    return int(open("/proc/self/statm").read().split()[1]) * 4096 >> 20
+tables = [qres.open(sys.argv[1]) for _ in range(100)]
+for i, table in enumerate(tables):
+    for rows in (None, slice(0, 5), slice(5, 10)):
+        table.read(rows=rows).to_numpy()
+    if i == 10:
+        before = resident_mib()
+assert resident_mib() - before < 25, resident_mib() - before
+"""
+
+
+def test_memory_does_not_grow_with_reads_or_open_tables(directory):
+    """Neither freed columns nor kept row groups pile up."""
+    texts = [f"pump-{i}" for i in range(60_000)]
+    qres.write(directory / "a.qres", pl.DataFrame({"a": texts, "b": texts}),
+               level="quick")
+    if sys.platform == "linux":
+        subprocess.run([sys.executable, "-c", MEMORY_SCRIPT, directory / "a.qres"],
+                       check=True)
+
+
 def test_neighbouring_rows_keep_their_faults(directory):
     lines = [f"{1735689600 + i},{i},{i}.5" for i in range(200)]
     lines[100], lines[150] = "1735689700,1,2,3,4", "1735689750,1.02 kW,7"

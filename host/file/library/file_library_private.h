@@ -236,15 +236,13 @@ int files_rows_take_group(struct qres_rows *rows);
 
 /* ==== Group cache (group_cache.c) ========================================= */
 
-struct group_cache;
-
 /*
  * Reads the next rows without the printer, if they are a part of the row group
  * that the file keeps. Otherwise returns QRES_E_FOUND, and changes no row.
  */
 int group_cache_read(struct qres_rows *rows);
-/* Accepts NULL. */
-void group_cache_free(struct group_cache *cache);
+/* Frees what is kept of a file that is being closed. */
+void group_cache_drop(struct qres_file *file);
 
 /* ==== Files types (files_types.c) ========================================= */
 

@@ -768,7 +768,7 @@ void qres_file_close(struct qres_file *file) {
         page_directory_free(&file->directory);
     }
     if (NATIVE_ONLY(true)) {
-        group_cache_free(atomic_load(&file->cache));
+        group_cache_drop(file);
     }
     files_details_free(file->details);
     output_close(&file->kept);

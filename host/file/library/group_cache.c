@@ -6,6 +6,7 @@
  * A single read should not pay for rows that it omits, so a row group is kept
  * only when a second read in a row needs a part of it. One with malformed rows
  * or unconverted cells is never kept: each read must report those of its rows.
+ * Files share a few slots, so memory does not grow with the number of files.
  */
 #include <stdlib.h>
 
@@ -13,16 +14,43 @@
 #include "files_rows.h"
 #include "open_file.h"
 
+#define CACHE_SLOT_COUNT 4
+
 struct group_cache {
+    size_t owner;    /* the cache_number of its file */
     uint64_t offset; /* of the row group that was last read in part */
     bool is_refused; /* it cannot be kept */
     struct batch_columns columns; /* of the file; empty until decoded */
 };
 
-void group_cache_free(struct group_cache *cache) {
+/* A slot is NULL while a read has it; another thread then starts its own. */
+static _Atomic(struct group_cache *) cache_slots[CACHE_SLOT_COUNT];
+static atomic_size_t last_cache_number;
+
+static struct group_cache *take_cache(size_t owner) {
+    return atomic_exchange(&cache_slots[owner % CACHE_SLOT_COUNT], NULL);
+}
+
+static void free_cache(struct group_cache *cache) {
     if (cache != NULL) {
         batch_columns_free(&cache->columns);
         free(cache);
+    }
+}
+
+static void return_cache(struct group_cache *cache) {
+    free_cache(
+        atomic_exchange(&cache_slots[cache->owner % CACHE_SLOT_COUNT], cache));
+}
+
+void group_cache_drop(struct qres_file *file) {
+    size_t owner = atomic_load(&file->cache_number);
+    struct group_cache *cache = owner != 0 ? take_cache(owner) : NULL;
+
+    if (cache != NULL && cache->owner != owner) {
+        return_cache(cache);
+    } else {
+        free_cache(cache);
     }
 }
 
@@ -88,11 +116,6 @@ static int read_cached_rows(struct group_cache *cache, struct qres_rows *rows,
                             uint64_t end) {
     struct printer *printer = &rows->printer;
 
-    if (cache->offset != place->group.offset) {
-        batch_columns_free(&cache->columns);
-        *cache = (struct group_cache){.offset = place->group.offset};
-        return QRES_E_FOUND;
-    }
     if (!has_chosen_columns(cache, printer)) {
         cache->is_refused =
             cache->is_refused || !fill_group_cache(cache, rows, place);
@@ -113,12 +136,14 @@ static int read_cached_rows(struct group_cache *cache, struct qres_rows *rows,
 
 int group_cache_read(struct qres_rows *rows) {
     const struct printer *printer = &rows->printer;
+    struct qres_file *file = rows->file->self;
     size_t at = printer_find_place(printer, printer->first_row);
     const struct group_place *place;
     struct group_cache *cache;
     uint64_t first;
     uint64_t end;
-    int result;
+    size_t owner;
+    int result = QRES_E_FOUND;
 
     at = at > printer->next_place ? at : printer->next_place;
     if (at >= printer->index.places.count) {
@@ -130,16 +155,25 @@ int group_cache_read(struct qres_rows *rows) {
     first = place->first_row > printer->first_row ? place->first_row
                                                   : printer->first_row;
     if (first >= end || end - first == place->group.row_count ||
-        rows->file->is_one_of_many || !is_plain_read(rows)) {
+        file->is_one_of_many || !is_plain_read(rows)) {
         return QRES_E_FOUND;
     }
-    /* A read on another thread finds no cache, and starts its own. */
-    cache = atomic_exchange(&rows->file->cache, NULL);
+    owner = atomic_load(&file->cache_number);
+    if (owner == 0) {
+        owner = atomic_fetch_add(&last_cache_number, 1) + 1;
+        atomic_store(&file->cache_number, owner);
+    }
+    cache = take_cache(owner);
     cache = cache != NULL ? cache : calloc(1, sizeof *cache);
     if (cache == NULL) {
         return QRES_E_MEMORY;
     }
-    result = read_cached_rows(cache, rows, place, first, end);
-    group_cache_free(atomic_exchange(&rows->file->cache, cache));
+    if (cache->owner == owner && cache->offset == place->group.offset) {
+        result = read_cached_rows(cache, rows, place, first, end);
+    } else {
+        batch_columns_free(&cache->columns);
+        *cache = (struct group_cache){owner, .offset = place->group.offset};
+    }
+    return_cache(cache);
     return result;
 }

@@ -59,7 +59,6 @@ struct files_preamble {
 #define FILES_PARTIAL        "the result is partial" /* ends such a notice */
 
 struct files_details;
-struct group_cache;
 struct header_cache;
 
 struct qres_file {
@@ -95,7 +94,7 @@ struct qres_file {
     struct files_details *details; /* what qres_file_details found; or NULL */
     struct time_columns inferred_times; /* see typed_infer_times */
     struct page_directory directory;
-    _Atomic(struct group_cache *) cache; /* NULL while a read has it */
+    atomic_size_t cache_number; /* see group_cache.c; 0: none yet */
     struct print_job job;
     struct qres_counts counts;
     struct printer printer; /* never printed from: what is known of columns */

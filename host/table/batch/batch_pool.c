@@ -29,6 +29,8 @@ static atomic_bool is_pool_free; /* false while it is disabled or in use */
 static size_t pool_size;
 /* List i has blocks of 2^i bytes. */
 static struct pooled_block *pooled_blocks[POOLED_BITS_MAX + 1];
+/* Blocks that were asked for and have not come back. No others are kept. */
+static size_t wanted_counts[POOLED_BITS_MAX + 1];
 
 void batch_pool_enable(void) {
     static atomic_bool is_enabled;
@@ -51,6 +53,7 @@ static bool take_pooled_block(struct qres_buffer *buffer, size_t size) {
     if (buffer->size != 0 || !enter_pool(bits)) {
         return false;
     }
+    wanted_counts[bits]++;
     block = pooled_blocks[bits];
     if (block != NULL) {
         pooled_blocks[bits] = block->next;
@@ -82,9 +85,10 @@ void batch_buffer_free(struct qres_buffer *buffer) {
     unsigned bits = qres_bit_length64(size) - 1;
 
     if (NATIVE_ONLY((size & (size - 1)) == 0 && enter_pool(bits))) {
-        if (pool_size + size <= RESIDENT_MAX ||
-            (pool_size + size <= POOL_SIZE_MAX &&
+        if (wanted_counts[bits] != 0 && pool_size + size <= POOL_SIZE_MAX &&
+            (pool_size + size <= RESIDENT_MAX ||
              platform_hint_unused(block + 1, size - sizeof *block))) {
+            wanted_counts[bits]--;
             block->next = pooled_blocks[bits];
             pooled_blocks[bits] = block;
             pool_size += size;
