@@ -9,6 +9,7 @@
 
 import importlib as _importlib
 import typing as _typing
+from importlib.util import find_spec as _find_spec
 
 if _typing.TYPE_CHECKING:
     from .anomaly_detection import Anomalies, Anomaly, AnomalyEvent, anomalies
@@ -102,7 +103,7 @@ def _load(name: str) -> object:
     if module is not None:
         globals()[name] = getattr(_importlib.import_module(f"qres.{module}"),
                                   _ALIASES.get(name, name))
-    elif name in _EXPORTS:
+    elif name.isidentifier() and name[0] != "_" and _find_spec(f"qres.{name}"):
         _importlib.import_module(f"qres.{name}")
     else:
         raise AttributeError(f"module 'qres' has no attribute {name!r}")

@@ -25,7 +25,7 @@ TREE, COMMAND = Path(sys.argv[1]).resolve(), sys.argv[2]
 
 
 def test_modules_are_imported_on_first_use(folder):
-    script = ("import sys, qres; qres.open, qres.write; "
+    script = ("import sys, qres; qres.logical.Logical, qres.open, qres.write; "
               "assert not {'http.client', 'qres.converting'} & set(sys.modules)")
     subprocess.run([sys.executable, "-c", script], check=True)
     assert set(qres.__all__) <= set(dir(qres)) and not hasattr(qres, "opne")
