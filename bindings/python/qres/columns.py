@@ -21,6 +21,7 @@ DTYPES: dict[int, "np.dtype[Any]"] = {kind: np.dtype(name) for kind, name in {
     lib.QRES_I8: "i1", lib.QRES_I16: "i2", lib.QRES_I32: "i4", lib.QRES_I64: "i8",
     lib.QRES_U8: "u1", lib.QRES_U16: "u2", lib.QRES_U32: "u4", lib.QRES_U64: "u8",
     lib.QRES_TIME: "M8[ns]", lib.QRES_TIME_US: "M8[us]"}.items()}
+NO_VALUES = {kind: np.empty(0, dtype) for kind, dtype in DTYPES.items()}
 KINDS = {dtype: kind for kind, dtype in DTYPES.items()}
 NUMPY_UNIT = re.compile(
     r"numpy:((?:datetime|timedelta)64\[\d*(?:[YMWDhms]|[munpfa]s)])")
@@ -58,7 +59,7 @@ class Gathered:
         self.dtype, self.has_mask = DTYPES[kind], has_mask
         self.is_binary = logical.type == "binary"
         self.expected = rows
-        self.values = np.empty(0, self.dtype)
+        self.values = NO_VALUES[kind]
         self.missing: Optional[np.ndarray] = None
         self.count = 0
 

@@ -225,7 +225,9 @@ def column_index(pandas: Any, labels: list[Any], note: Note) -> Any:
     elif count == 1 and set(map(type, labels)) == {str} and list(note.header[0]) == [
             "dtype"]:
         index = named_header(pandas, tuple(labels), note.header[0]["dtype"])
-        index = index.copy(deep=True)
+        # A slice of Arrow strings is as independent as a copy, and much faster.
+        is_arrow = getattr(index.dtype, "storage", None) == "pyarrow"
+        index = index[:] if is_arrow else index.copy(deep=True)
     else:
         index = make_index(pandas, labels, note.header[0] if count == 1 else {})
     if len(note.levels) == index.nlevels:

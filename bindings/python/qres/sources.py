@@ -132,7 +132,8 @@ def display_name(url: str) -> str:
 
 
 def is_url(path: Any) -> bool:
-    return isinstance(path, str) and bool(URL.match(path)) and not os.path.exists(path)
+    return (isinstance(path, str) and "://" in path and bool(URL.match(path))
+            and not os.path.exists(path))
 
 
 def list_remote(system: Any, path: str) -> list[Source]:

@@ -151,8 +151,9 @@ class Reader(abc.ABC):
         first, end = choice.first, choice.end
         if end is not None and end <= first:  # to the library, end 0 means all rows
             first = end = self.row_count
-        names = [text(self.stored[self.places[name]]) for name in choice.names]
-        keep.append(ffi.new("char *[]", [*names, ffi.NULL]))
+        names = [self.stored[self.places[name]] for name in choice.names]
+        keep.append(ffi.NULL if names == self.stored else
+                    ffi.new("char *[]", [*map(text, names), ffi.NULL]))
         keep.append(selection := ffi.new("struct qres_selection *", {
             "names": keep[-1], "start": text(choice.start), "stop": text(choice.stop),
             "first_row": first, "end_row": end or 0,

@@ -127,10 +127,12 @@ class Rows:
             name: array.copy() for name, array in self._arrays.items()}
         frame: pandas.DataFrame = restore_index(
             to_pandas(arrays, *self._known(arrays), dtypes), self._reader.arrow_index)
-        if (frame.index.name is None and frame.index.dtype == "Int64"
+        if (frame.index.name is None and not isinstance(frame.index, pandas.RangeIndex)
+                and frame.index.dtype == "Int64"
                 and self._reader.note.flavors[0] != "masked"):
             frame = frame.reset_index(drop=True)  # only some rows have row numbers
-        frame.attrs = unpack_attrs(pandas, self._reader.note.attrs)
+        if self._reader.note.attrs:
+            frame.attrs = unpack_attrs(pandas, self._reader.note.attrs)
         return frame
 
     def to_xarray(self) -> Any:
@@ -347,8 +349,8 @@ class Table:
         """
         reader = self._reader.look()
         known = reader.kinds
-        wanted = [reader.listed_name(name) for name in (
-            known if names is None else [names] if isinstance(names, str) else names)]
+        wanted = list(known if names is None else map(
+            reader.listed_name, [names] if isinstance(names, str) else names))
         for name in wanted:
             if name not in known:
                 raise ColumnError(f"{reader.path}: unknown column "

@@ -34,6 +34,9 @@ bool chunk_head_read(const struct input *in, uint64_t offset,
          head->type != QRES_CHUNK_PRIOR)) {
         return false;
     }
+    for (size_t i = 0, at = reader.position; i < sizeof head->tag; i++, at++) {
+        head->tag[i] = (char)(i < payload && at < got ? bytes[at] : 0);
+    }
     if (head->type == QRES_CHUNK_GROUP) {
         (void)qres_reader_varint(&reader);
         head->rows = (uint32_t)qres_reader_size(&reader, QRES_ROWS_MAX);
@@ -83,21 +86,9 @@ bool chunk_find_end(const struct input *in, uint64_t *index_offset,
            qres_end_unpack(&view, index_offset) == QRES_OK;
 }
 
-bool chunk_has_tag(const struct input *in, uint64_t offset, const char *tag) {
-    struct fault ignored = {0};
-    uint8_t bytes[1 + QRES_VARINT_MAX + 8];
-    struct qres_reader reader;
-    size_t got = 0;
-
-    if (input_read_at(in, offset, bytes, sizeof bytes, &got, &ignored) !=
-        QRES_OK) {
-        return false;
-    }
-    qres_reader_init(&reader, bytes, got);
-    (void)qres_reader_u8(&reader);
-    (void)qres_reader_varint(&reader);
-    return reader.error == QRES_OK && got - reader.position >= strlen(tag) &&
-           memcmp(bytes + reader.position, tag, strlen(tag)) == 0;
+bool chunk_has_tag(const struct chunk_head *head, const char *tag) {
+    return head->type == QRES_CHUNK_META &&
+           strncmp(head->tag, tag, strlen(tag)) == 0;
 }
 
 int chunk_put_meta(struct qres_buffer *out, const uint8_t *payload,

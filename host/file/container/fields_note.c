@@ -13,12 +13,7 @@
 #include "file_reader.h"
 #include "input.h"
 
-#define TAG      "fields\n"
-#define TAG_SIZE (sizeof TAG - 1)
-
-bool fields_note_is_own(const struct input *in, uint64_t offset) {
-    return chunk_has_tag(in, offset, TAG);
-}
+#define TAG_SIZE (sizeof FIELDS_NOTE_TAG - 1)
 
 int fields_note_read(struct fields_note *note, const struct input *in,
                      uint64_t offset, struct fault *fault) {

@@ -46,8 +46,7 @@ const char *chunk_name(unsigned type);
 
 /* ==== Fields note (fields_note.c) ========================================= */
 
-/* Whether a META chunk is such a note. */
-bool fields_note_is_own(const struct input *in, uint64_t offset);
+#define FIELDS_NOTE_TAG "fields\n"
 
 /* ==== Page directory (page_directory.c) =================================== */
 
@@ -65,9 +64,6 @@ void page_report_damage(struct file_reader *reader,
 
 /* ==== Time key (time_key.c) =============================================== */
 
-/* ---- in the file -------------------------------------------------------- */
-
-/* Whether a META chunk is one of qres, and not of another host. */
-bool time_note_is_own(const struct input *in, uint64_t offset);
+#define TIME_NOTE_TAG "qres\n"
 
 #endif

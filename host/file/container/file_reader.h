@@ -24,6 +24,7 @@ struct chunk_head {
     uint8_t type;
     uint64_t size; /* of the whole chunk */
     uint32_t rows; /* of a GROUP */
+    char tag[8];   /* the start of the payload, padded with zeros */
 };
 
 /* False where no whole chunk of a known kind begins. */
@@ -38,8 +39,8 @@ uint8_t *chunk_read_meta(const struct input *in, uint64_t offset,
 /* Whether the file ends with a valid END; the offset is 0 without an INDEX. */
 bool chunk_find_end(const struct input *in, uint64_t *index_offset,
                     struct fault *fault);
-/* Whether the payload of the chunk begins with a tag of at most 8 bytes. */
-bool chunk_has_tag(const struct input *in, uint64_t offset, const char *tag);
+/* Whether it is a META chunk that begins with a tag of at most 8 bytes. */
+bool chunk_has_tag(const struct chunk_head *head, const char *tag);
 /* Appends a META chunk. Returns 0 or QRES_E_MEMORY. */
 int chunk_put_meta(struct qres_buffer *out, const uint8_t *payload,
                    size_t size);

@@ -37,18 +37,13 @@ static int walk_heads(struct group_index *index, const struct input *in,
             index->schema_offset = index->end;
         } else if (head.type == QRES_CHUNK_INDEX) {
             index->index_offset = index->end;
-        } else if (head.type == QRES_CHUNK_META &&
-                   time_note_is_own(in, index->end)) {
+        } else if (chunk_has_tag(&head, TIME_NOTE_TAG)) {
             index->note_offset = index->end;
-        } else if (head.type == QRES_CHUNK_META &&
-                   fields_note_is_own(in, index->end)) {
+        } else if (chunk_has_tag(&head, FIELDS_NOTE_TAG)) {
             index->fields_offset = index->end;
-        } else if (NATIVE_ONLY(
-                       head.type == QRES_CHUNK_META &&
-                       chunk_has_tag(in, index->end, COLUMN_TYPES_TAG))) {
+        } else if (NATIVE_ONLY(chunk_has_tag(&head, COLUMN_TYPES_TAG))) {
             index->types_offset = index->end;
-        } else if (head.type == QRES_CHUNK_META &&
-                   chunk_has_tag(in, index->end, DIALECT_TAG)) {
+        } else if (chunk_has_tag(&head, DIALECT_TAG)) {
             index->dialect_offset = index->end;
         } else if (head.type == QRES_CHUNK_GROUP) {
             int result;

@@ -122,22 +122,18 @@ void time_key_name(const struct time_key *key, const struct qres_schema *schema,
 
 /* ---- in the file -------------------------------------------------------- */
 
-#define TAG           "qres\n"
 #define EXTENDED      "extended-"
 #define INFERRED_LINE "time-inferred=1\n"
 
-bool time_note_is_own(const struct input *in, uint64_t offset) {
-    return chunk_has_tag(in, offset, TAG);
-}
-
 bool time_note_is_payload(const char *text) {
-    return text != NULL && strncmp(text, TAG, strlen(TAG)) == 0;
+    return text != NULL &&
+           strncmp(text, TIME_NOTE_TAG, strlen(TIME_NOTE_TAG)) == 0;
 }
 
 size_t time_note_pack(const struct time_key *key, bool is_inferred,
                       uint8_t out[TIME_NOTE_SIZE]) {
     char *text = (char *)out;
-    size_t size = (size_t)snprintf(text, TIME_NOTE_SIZE, TAG);
+    size_t size = (size_t)snprintf(text, TIME_NOTE_SIZE, TIME_NOTE_TAG);
 
     for (uint32_t i = 0; i < key->count; i++) {
         size +=

@@ -67,8 +67,7 @@ static int read_records(const struct input *in, struct qres_buffer *records,
 
     for (uint64_t at = QRES_MAGIC_SIZE; chunk_head_read(in, at, &head, fault);
          at += head.size) {
-        if (head.type == QRES_CHUNK_META &&
-            chunk_has_tag(in, at, SOURCES_TAG)) {
+        if (chunk_has_tag(&head, SOURCES_TAG)) {
             last = at;
         }
     }

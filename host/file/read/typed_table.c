@@ -360,9 +360,7 @@ static int gather_words(struct typed_table *table, const int64_t *cells,
     static const struct series_value null = {.type = SERIES_NULL};
     struct batch_column *words = &table->words;
     size_t word_count = table->ends.count;
-    struct key_range range;
-    size_t null_count;
-    uint32_t *codes;
+    struct code_counts found;
 
     RETURN_IF_ERROR(ARRAY_EXTEND(&words->ends, word_count));
     RETURN_IF_ERROR(qres_buffer_put(&words->marks, NULL, word_count));
@@ -370,22 +368,17 @@ static int gather_words(struct typed_table *table, const int64_t *cells,
     for (size_t i = 0; i < word_count; i++) {
         words->ends.items[i + 1] = table->ends.items[i];
     }
-    kernel_find_range(cells, count, &range);
-    if (range.low < 0 || range.high >= (int64_t)word_count) {
+    RETURN_IF_ERROR(ARRAY_RESERVE(&table->ends, count));
+    kernel_make_codes(cells, count, (uint32_t)word_count, table->ends.items,
+                      &found);
+    if (found.invalid != 0) {
         return QRES_E_DATA;
     }
-    kernel_count_equal(cells, count, INT64_MIN, &null_count);
-    if (null_count != 0) {
+    if (found.nulls != 0) {
         RETURN_IF_ERROR(batch_column_put(words, &null));
     }
-    RETURN_IF_ERROR(ARRAY_RESERVE(&table->ends, count));
-    codes = table->ends.items;
-    for (size_t i = 0; i < count; i++) {
-        uint32_t sign = (uint32_t)((uint64_t)cells[i] >> 63);
-
-        codes[i] = (uint32_t)cells[i] | ((uint32_t)word_count & (0u - sign));
-    }
-    return batch_column_gather(out, words, codes, count, TYPED_STRINGS_MAX);
+    return batch_column_gather(out, words, table->ends.items, count,
+                               TYPED_STRINGS_MAX);
 }
 
 static int expand_strings(struct typed_table *table, struct qres_cell page,
@@ -472,7 +465,7 @@ static int expand_numbers(struct typed_table *table, uint32_t column,
         count += mask[row] != 0;
     }
     if (result == QRES_OK) {
-        result = qres_buffer_put(&out->values, NULL, count * out->width);
+        result = batch_buffer_extend(&out->values, count * out->width);
     }
     if (result == QRES_OK) {
         void *values = out->values.data + before * out->width;

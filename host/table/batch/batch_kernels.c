@@ -62,6 +62,22 @@ KERNEL(kernel_find_range, (cells, count, range),
     *range = (struct key_range){below + 1, high, false};
 }
 
+KERNEL(kernel_make_codes, (cells, count, word_count, codes, found),
+       (const int64_t *restrict cells, size_t count, uint32_t word_count,
+        uint32_t *restrict codes, struct code_counts *found)) {
+    size_t nulls = 0;
+    size_t others = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        bool is_word = (uint64_t)cells[i] < word_count;
+
+        nulls += cells[i] == INT64_MIN;
+        others += !is_word;
+        codes[i] = is_word ? (uint32_t)cells[i] : word_count;
+    }
+    *found = (struct code_counts){nulls, others - nulls};
+}
+
 KERNEL(kernel_scale, (cells, count, factor, offset),
        (int64_t * cells, size_t count, int64_t factor, int64_t offset)) {
     for (size_t i = 0; i < count; i++) {

@@ -273,6 +273,16 @@ void kernel_mark_present(const int64_t *cells, size_t count, int64_t null,
 /* The least and greatest cell other than INT64_MIN; low > high if none. */
 void kernel_find_range(const int64_t *cells, size_t count,
                        struct key_range *range);
+/*
+ * Converts indices below `word_count` to codes, and INT64_MIN to `word_count`.
+ * Counts those nulls, and the cells that are neither.
+ */
+struct code_counts {
+    size_t nulls;
+    size_t invalid;
+};
+void kernel_make_codes(const int64_t *cells, size_t count, uint32_t word_count,
+                       uint32_t *codes, struct code_counts *found);
 /* Replaces each cell by cell * factor + offset, modulo 2^64. */
 void kernel_scale(int64_t *cells, size_t count, int64_t factor, int64_t offset);
 /*
