@@ -85,8 +85,8 @@ struct page_frame {
     const struct qres_column *column;
     const struct qres_page_links *links;
     void *page_work;
-    /* Running sums of the signals, [references][root.count]; or NULL. */
-    uint16_t *totals;
+    /* The signals' running sums, which each series would compute again. */
+    uint16_t *totals;     /* [references][root.count]; or NULL */
     unsigned total_count; /* of the signals that are summed there */
 };
 

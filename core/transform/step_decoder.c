@@ -9,6 +9,15 @@
 
 #define SIGNAL_BITS 11 /* of a mean difference (spec/format.md 5.9) */
 
+/*
+ * Bytes per row: 2 for the root's rows, 2 for each signal's sums, and at most
+ * 12 for each step but the deepest, which needs up to 20 for a sort or a leaf.
+ */
+_Static_assert(2 + 2 * QRES_REFERENCES_MAX + 12 * (STEP_DEPTH_MAX - 1) + 20 <=
+                   QRES_TRANSFORM_DECODE_SIZE(1) -
+                       QRES_TRANSFORM_DECODE_SIZE(0),
+               "the deepest tree fits the working memory");
+
 static int read_step(struct qres_reader *in, struct tree_step *step) {
     uint64_t head = qres_reader_varint(in);
 
@@ -40,22 +49,6 @@ static void write_signal(const struct page_frame *frame,
     }
 }
 
-/*
- * Each series of a page would sum the whole signals again. Their sums are kept
- * in the memory that only a step of the greatest depth needs, until one occurs.
- */
-static size_t totals_size(const struct page_frame *frame) {
-    _Static_assert(QRES_REFERENCES_MAX * sizeof *frame->totals <= 16,
-                   "the sums fit the memory of one step");
-    return (size_t)frame->root.count * frame->column->reference_count *
-           sizeof *frame->totals;
-}
-
-static void release_totals(struct page_frame *frame) {
-    frame->totals = NULL;
-    frame->scratch.end += totals_size(frame);
-}
-
 int qres_step_decode(struct step_decoder *decoder,
                      const struct sequence *sequence) {
     struct scratch saved = decoder->frame.scratch;
@@ -63,9 +56,6 @@ int qres_step_decode(struct step_decoder *decoder,
         SCRATCH_ARRAY(&decoder->frame.scratch, struct tree_step, 1);
     struct sequence copy = *sequence;
 
-    if (copy.depth + 1 == STEP_DEPTH_MAX) {
-        release_totals(&decoder->frame);
-    }
     if (++copy.depth > STEP_DEPTH_MAX ||
         ++decoder->step_count > STEP_COUNT_MAX ||
         !read_step(&decoder->in, step) ||
@@ -126,8 +116,9 @@ int qres_transform_decode(const struct qres_page_output *output,
     if (qres_frame_init(frame, context, operands, output->count) != QRES_OK) {
         return QRES_E_ARG;
     }
-    frame->scratch.end -= totals_size(frame);
-    frame->totals = (void *)frame->scratch.end;
+    frame->totals =
+        SCRATCH_ARRAY(&frame->scratch, uint16_t,
+                      output->count * output->column->reference_count);
     frame->root.values = output->cells;
     frame->root.is_main = 1;
     decoder->level_end = output->level_end;

@@ -8,9 +8,11 @@
 
 #include <string.h>
 
-#define COUNT 300 /* two tiles and a remainder */
+#define COUNT       300  /* two tiles and a remainder */
+#define DEEP_COUNT  6000 /* so that the memory for each row decides */
+#define DEEP_SERIES 3
 
-static int64_t page_work[QRES_PAGE_WORK_SIZE(COUNT) / 8 + 1];
+static int64_t page_work[QRES_PAGE_WORK_SIZE(DEEP_COUNT) / 8 + 1];
 static int64_t work[QRES_TRANSFORM_DECODE_SIZE(QRES_ROWS_MAX) / 8];
 static struct qres_rng rng;
 
@@ -105,15 +107,16 @@ static void formulas_match_soft_floats(void **state) {
 }
 
 static void check_sort(size_t count, unsigned distinct, unsigned run) {
+    /* Two keys are neighbours, as the labels of nulls and values are. */
+    uint64_t spread = distinct == 2 ? 1 : UINT64_C(0xd1342543de82ef95);
     static int64_t keys[QRES_ROWS_MAX];
     struct scratch scratch = {(uint8_t *)work, (uint8_t *)work + sizeof work};
     const uint16_t *order;
 
     for (size_t i = 0; i < count; i++) {
-        keys[i] =
-            i != 0 && draw(run) != 0
-                ? keys[i - 1]
-                : qres_int64(draw(distinct) * UINT64_C(0xd1342543de82ef95));
+        keys[i] = i != 0 && draw(run) != 0
+                      ? keys[i - 1]
+                      : qres_int64(draw(distinct) * spread);
     }
     order = qres_sequence_sort(&scratch, keys, count);
     for (size_t i = 0; i < count; i++) {
@@ -130,6 +133,7 @@ static void sorting_is_stable(void **state) {
     (void)state;
     qres_rng_init(&rng, 1, 0);
     for (size_t i = 0; i < sizeof counts / sizeof *counts; i++) {
+        check_sort(counts[i], 2, 1);
         for (unsigned distinct = 1; distinct <= 100000; distinct *= 10) {
             check_sort(counts[i], distinct, 1);
             check_sort(counts[i], distinct, 20);
@@ -175,6 +179,102 @@ static void wrapping_matches_division(void **state) {
     }
 }
 
+/* Interleaved series, each of which follows its signals. */
+struct deep_page {
+    int16_t signals[QRES_REFERENCES_MAX][DEEP_COUNT];
+    int64_t cells[DEEP_COUNT];
+    uint8_t bytes[QRES_PAGE_BOUND(DEEP_COUNT, 8) + 1024];
+    struct qres_writer out;
+};
+
+static void put_step(struct qres_writer *out, unsigned kind, size_t first,
+                     size_t second) {
+    qres_writer_varint(out, 32 + kind);
+    qres_writer_varint(out, 2 * first);
+    qres_writer_varint(out, 2 * second);
+}
+
+/* Sums the signals as the specification does, for the rows of one series. */
+static void put_series(struct deep_page *page, size_t phase,
+                       unsigned signal_count) {
+    enum { LENGTH = DEEP_COUNT / DEEP_SERIES };
+    static int16_t sums[QRES_REFERENCES_MAX][LENGTH];
+    static int64_t values[LENGTH];
+    static uint8_t leaf[QRES_PAGE_BOUND(LENGTH, 8)];
+    const struct qres_column column = {
+        .type = QRES_TYPE_I64, .reference_count = (uint8_t)signal_count};
+    struct qres_page_input input = {
+        .column = &column, .cells = values, .count = LENGTH, .level = 2};
+    struct qres_page_summary summary;
+    int64_t value = 0;
+
+    memset(sums, 0, sizeof sums);
+    for (size_t i = 0, row = 0; i < LENGTH; i++) {
+        for (; row <= phase + DEEP_SERIES * i; row++) {
+            for (unsigned k = 0; k < signal_count; k++) {
+                sums[k][i] = (int16_t)(sums[k][i] + page->signals[k][row]);
+                value += page->signals[k][row];
+                input.links.references[k] = sums[k];
+            }
+        }
+        page->cells[row - 1] = values[i] = value;
+    }
+    assert_int_equal(
+        qres_page_encode(&input, page_work, leaf, sizeof leaf, &summary),
+        QRES_OK);
+    put_step(&page->out, QRES_TRANSFORM_PAGE, summary.size, signal_count);
+    qres_writer_bytes(&page->out, leaf, summary.size);
+}
+
+/* Steps by a key take the most memory. The leaves are at `depth`. */
+static int decode_deep_page(unsigned depth) {
+    static const unsigned signal_counts[DEEP_SERIES] = {2, QRES_REFERENCES_MAX,
+                                                        3};
+    static struct deep_page page;
+    static int64_t keys[DEEP_COUNT];
+    static int64_t cells[DEEP_COUNT];
+    const struct qres_column column = {.type = QRES_TYPE_I64,
+                                       .reference_count = QRES_REFERENCES_MAX};
+    const struct qres_transform_context context = {.cells = {keys},
+                                                   .types = {QRES_TYPE_I64},
+                                                   .page_work = page_work,
+                                                   .work = work};
+    struct qres_page_output output = {
+        .column = &column, .cells = cells, .count = DEEP_COUNT};
+    int result;
+
+    for (size_t i = 0; i < DEEP_COUNT; i++) {
+        keys[i] = (int64_t)(i % DEEP_SERIES) << 40;
+        for (unsigned k = 0; k < QRES_REFERENCES_MAX; k++) {
+            page.signals[k][i] = (int16_t)draw_integer(9);
+            output.links.references[k] = page.signals[k];
+        }
+    }
+    qres_writer_init(&page.out, page.bytes, sizeof page.bytes);
+    qres_writer_u8(&page.out, QRES_METHOD_TRANSFORMED);
+    qres_writer_u8(&page.out, 1); /* the operands */
+    for (unsigned i = 1; i < depth; i++) {
+        put_step(&page.out, QRES_TRANSFORM_KEY, i + 1 < depth, 1);
+    }
+    for (size_t i = 0; i < DEEP_SERIES; i++) {
+        put_series(&page, i, signal_counts[i]);
+    }
+    result =
+        qres_transform_decode(&output, &context, page.bytes, page.out.position);
+    if (result == QRES_OK) {
+        assert_memory_equal(cells, page.cells, sizeof cells);
+    }
+    return result;
+}
+
+static void series_share_signal_sums_at_any_depth(void **state) {
+    (void)state;
+    qres_rng_init(&rng, 1, 0);
+    assert_int_equal(decode_deep_page(2), QRES_OK);
+    assert_int_equal(decode_deep_page(STEP_DEPTH_MAX), QRES_OK);
+    assert_int_equal(decode_deep_page(STEP_DEPTH_MAX + 1), QRES_E_DATA);
+}
+
 static void pages_list_their_signals(void **state) {
     enum { LEAF = 32 + QRES_TRANSFORM_PAGE };
     uint8_t page[] = {QRES_METHOD_TRANSFORMED,
@@ -204,6 +304,7 @@ int main(void) {
     ROWS_TEST(&rows, formulas_match_soft_floats);
     ROWS_TEST(&rows, sorting_is_stable);
     ROWS_TEST(&rows, wrapping_matches_division);
+    ROWS_TEST(&rows, series_share_signal_sums_at_any_depth);
     ROWS_TEST(&rows, pages_list_their_signals);
     return rows_run("transform restore", &rows);
 }
