@@ -237,19 +237,6 @@ uint8_t qres_date_hint(struct qres_cell text) {
     return found;
 }
 
-bool qres_date_has_am_pm(struct qres_cell cell) {
-    for (size_t at = 1; at + 1 < cell.size; at++) {
-        uint8_t letter = cell.text[at] | 0x20;
-
-        if ((letter == 'a' || letter == 'p') &&
-            (cell.text[at + 1] | 0x20) == 'm' &&
-            !is_letter(cell.text[at - 1])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* ---- columns with several formats --------------------------------------- */
 
 static bool is_related(const char *format, const char *other) {

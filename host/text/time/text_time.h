@@ -176,8 +176,6 @@ uint8_t qres_date_order(const char *format);
 bool qres_date_reorder(char format[QRES_MOMENT_FORMAT_SIZE], uint8_t order);
 /* The order that a text states, as in "Date (MM/DD/YYYY)", if only one. */
 uint8_t qres_date_hint(struct qres_cell text);
-/* Whether it has AM or PM as written in the United States, unlike "p. m.". */
-bool qres_date_has_am_pm(struct qres_cell cell);
 
 /*
  * Reads a cell that does not match the format of its column. It must have only
