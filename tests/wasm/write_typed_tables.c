@@ -71,6 +71,7 @@ static const struct sample {
      35},
     {.field = {.name = "blob", .kind = QRES_TEXT},
      .logical = {.type = QRES_LOGICAL_BINARY}},
+    {{.name = "pump", .kind = QRES_TEXT}, {0}, 1, 7}, /* stored as numbers */
     {.field = {.name = "grade", .kind = QRES_TEXT},
      .logical = {.categories = &grades, .category_count = 3, .is_ordered = 1}},
     {{.name = "size", .kind = QRES_I16},
@@ -97,12 +98,16 @@ static struct series_value sample_value(const struct sample *sample,
     static const char *const words[] = {
         "S\303\274d", "", "a \"b\"", "\"x\"", "NA", " 1,\n2", "low", "high"};
     static const double reals[] = {-0.0, INFINITY, NAN, 1e-30, -INFINITY};
+    static char name[32];
     const char *word =
         words[sample->logical.categories != NULL ? 6 + row % 2 : row % 6];
     struct series_value value = value_of_integer(
         qres_int64((uint64_t)sample->first + (uint64_t)sample->step * row));
 
-    if (sample->field.kind == QRES_TEXT) {
+    if (sample->field.kind == QRES_TEXT && sample->step != 0) {
+        (void)snprintf(name, sizeof name, "pump-%d", (int)(value.integer % 40));
+        value = value_of_text(qres_cell_of(name));
+    } else if (sample->field.kind == QRES_TEXT) {
         value = value_of_text(qres_cell_of(word));
     } else if (batch_is_real(sample->field.kind)) {
         value.type = SERIES_FLOAT;

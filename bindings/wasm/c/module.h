@@ -28,7 +28,8 @@ struct module_table {
     uint64_t text_size; /* of what it was made from; 0: not known yet */
     struct qres_file *file;
     const struct qres_info *info;
-    size_t rows;
+    size_t rows;     /* an upper bound, until module_rows has counted them */
+    bool is_counted; /* a column had that many, so module_rows need not read */
     char encoding
         [ENCODING_NAME_SIZE]; /* of the strings read so far; "": UTF-8 */
 };
@@ -39,7 +40,7 @@ void module_note_encoding(struct module_table *table,
 
 /* A column as float64, NaN where nothing is; to be freed. NULL: module_error.
  * Times are milliseconds since 1970. */
-double *module_numbers(const struct module_table *table, uint32_t column);
+double *module_numbers(struct module_table *table, uint32_t column);
 
 /* `bytes` are taken over, whatever the outcome; NULL: module_error. A text
  * table is compressed first, and damage is reported when rows are read. With
@@ -63,7 +64,7 @@ struct replay {
 };
 
 /* `allowed` is the error that a receiver may have, in units of the column. */
-struct replay *module_replay(const struct module_table *table, uint32_t column,
+struct replay *module_replay(struct module_table *table, uint32_t column,
                              double allowed);
 void module_replay_free(struct replay *replay);
 
@@ -77,8 +78,7 @@ struct guesses {
     uint8_t *chosen;   /* enum qres_candidate; 255: nothing was expected */
     uint32_t shift;    /* a change of 1.0 is 2^shift steps */
 };
-struct guesses *module_guesses(const struct module_table *table,
-                               uint32_t column);
+struct guesses *module_guesses(struct module_table *table, uint32_t column);
 void module_guesses_free(struct guesses *guesses);
 
 #endif

@@ -61,8 +61,8 @@ static void fold_words(struct qres_blake3 *hash, const int32_t *words,
 }
 
 /* A column as it is read, sent and guessed. */
-static bool fold_column(struct qres_blake3 *hash,
-                        const struct module_table *table, uint32_t column) {
+static bool fold_column(struct qres_blake3 *hash, struct module_table *table,
+                        uint32_t column) {
     double *values = module_numbers(table, column);
     struct replay *replay = module_replay(table, column, 0.5);
     struct guesses *guesses = module_guesses(table, column);

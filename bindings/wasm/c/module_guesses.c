@@ -97,8 +97,7 @@ static void look(void *context, size_t row, const struct qres_model *model,
 }
 
 EXPORT("guesses")
-struct guesses *module_guesses(const struct module_table *table,
-                               uint32_t column) {
+struct guesses *module_guesses(struct module_table *table, uint32_t column) {
     struct guessing run = {.rows = table->rows};
     const struct trace_plan plan = {.look = look, .context = &run};
     struct sample_set set = {0};

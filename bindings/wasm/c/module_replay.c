@@ -135,7 +135,7 @@ static void run_rows(struct replaying *run) {
 }
 
 EXPORT("replay")
-struct replay *module_replay(const struct module_table *table, uint32_t column,
+struct replay *module_replay(struct module_table *table, uint32_t column,
                              double allowed) {
     char bound[32];
     struct replaying run = {.rows = table->rows};

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-int module_samples(const struct module_table *table, uint32_t column,
+int module_samples(struct module_table *table, uint32_t column,
                    struct sample_set *set, struct fault *fault) {
     double *values = module_numbers(table, column);
 

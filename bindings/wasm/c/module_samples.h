@@ -10,7 +10,7 @@
 #include "sample_set.h"
 
 /* Into a zeroed set, which is to be closed after an error as well. */
-int module_samples(const struct module_table *table, uint32_t column,
+int module_samples(struct module_table *table, uint32_t column,
                    struct sample_set *set, struct fault *fault);
 
 #endif

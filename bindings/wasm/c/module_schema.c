@@ -3,12 +3,13 @@
  *
  * Bindings: wasm.
  */
+#include <stdlib.h>
+#include <string.h>
+
 #include "files_rows.h"
 #include "module.h"
 #include "table_batch.h"
-#include "text_shape.h"
-
-#define RUN_COUNT 256
+#include "typed_page.h"
 
 /* The strings that were read last, and the view that qres.ts takes of them. */
 static struct batch_column strings;
@@ -69,57 +70,51 @@ const struct module_strings *module_categories(const struct module_table *table,
         result == QRES_OK ? batch_cast(&view, &text, &strings, &row) : result);
 }
 
-/* Finds the distinct strings of one batch at a time. */
-struct word_finder {
-    struct qres_words words;
-    struct qres_buffer text; /* the batch's, with the padding that words need */
-};
+/* Finds the distinct strings of a batch. Keeps the text of a null, like NA. */
+static int index_cells(const struct batch_column *column, uint32_t count,
+                       uint32_t *indices) {
+    const struct qres_cells all = {column->values.data, NULL,
+                                   column->ends.items};
+    struct typed_page_work work = {0};
+    int64_t *found = malloc(count * sizeof *found);
+    int result = found != NULL
+                     ? typed_page_index(
+                           &work, &(struct typed_slice){&all, 0, count}, found)
+                     : QRES_E_MEMORY;
 
-/* Adds a code for each of at most RUN_COUNT rows. */
-static int append_run(struct word_finder *finder,
-                      const struct qres_cells *cells, size_t first,
-                      size_t count) {
-    const int64_t *offsets = cells->offsets + first;
-    struct qres_cell run[RUN_COUNT];
-    int64_t indices[RUN_COUNT];
-    size_t before = codes.count;
-
-    for (size_t i = 0; i < count; i++) {
-        run[i] = (struct qres_cell){finder->text.data + offsets[i],
-                                    (size_t)(offsets[i + 1] - offsets[i])};
+    for (uint32_t i = 0; result == QRES_OK && i < count; i++) {
+        indices[i] = (uint32_t)found[i];
     }
-    RETURN_IF_ERROR(
-        qres_words_find_all(&finder->words, run, count, UINT32_MAX, indices));
-    RETURN_IF_ERROR(ARRAY_EXTEND(&codes, count));
-    for (size_t i = 0; i < count; i++) {
-        uint32_t word = (uint32_t)(batch_column_rows(&strings) + indices[i]);
+    for (uint32_t i = 0; result == QRES_OK && i < work.words.count; i++) {
+        const struct series_value word =
+            value_of_text(work.words.cells.items[i]);
 
-        codes.items[before + i] = 2 * word + batch_is_present(cells, first + i);
+        result = batch_column_put(&strings, &word);
     }
-    return QRES_OK;
+    typed_page_free(&work);
+    free(found);
+    return result;
 }
 
-/* Keeps the text of a null, such as NA. */
-static int append_cells(struct word_finder *finder,
-                        const struct qres_cells *cells, size_t count) {
-    finder->text.size = 0;
-    RETURN_IF_ERROR(qres_buffer_put(&finder->text, cells->values,
-                                    (size_t)cells->offsets[count]));
-    RETURN_IF_ERROR(qres_buffer_put(&finder->text, NULL, sizeof(uint64_t)));
-    RETURN_IF_ERROR(qres_words_reset(&finder->words, RUN_COUNT));
-    for (size_t first = 0; first < count; first += RUN_COUNT) {
-        size_t left = count - first;
+/* Takes the rows of a batch, and its stored dictionary if it has kept one. */
+static int append_cells(struct batch_column *column, uint32_t count) {
+    const struct batch_column *words = column->words;
+    uint32_t first = (uint32_t)batch_column_rows(&strings);
+    uint32_t *added;
 
-        RETURN_IF_ERROR(append_run(finder, cells, first,
-                                   left < RUN_COUNT ? left : RUN_COUNT));
+    RETURN_IF_ERROR(ARRAY_EXTEND(&codes, count));
+    added = codes.items + codes.count - count;
+    if (column->has_words) {
+        memcpy(added, column->values.data, count * sizeof *added);
+        RETURN_IF_ERROR(
+            batch_column_copy(&strings, words, 0, batch_column_rows(words)));
+    } else {
+        RETURN_IF_ERROR(index_cells(column, count, added));
     }
-    for (uint32_t i = 0; i < finder->words.count; i++) {
-        const struct series_value word = {.type = SERIES_STRING,
-                                          .text = finder->words.cells.items[i]};
-
-        RETURN_IF_ERROR(batch_column_put(&strings, &word));
+    for (uint32_t i = 0; i < count; i++) {
+        added[i] = 2 * (first + added[i]) + column->marks.data[i];
     }
-    return QRES_OK;
+    return batch_column_reset(column, QRES_TEXT);
 }
 
 /* The cells of any column, as a dictionary of texts. NULL: module_error. */
@@ -131,21 +126,19 @@ const struct module_strings *module_texts(struct module_table *table,
                                              .as = QRES_AS_TEXT};
     const struct qres_batch *batch;
     struct qres_rows *rows = NULL;
-    struct word_finder finder = {0};
     int stored = batch_column_reset(&strings, QRES_TEXT);
     int result = qres_file_read(table->file, &selection, &rows, &module_error);
 
     codes.count = 0;
     while (result == QRES_OK && stored == QRES_OK) {
+        rows->columns.of->allows_words = true;
         result = qres_rows_next(rows, &batch, &module_error);
         if (result != QRES_OK || batch->row_count == 0) {
             break;
         }
         module_note_encoding(table, &rows->printer);
-        stored = append_cells(&finder, batch->cells, (size_t)batch->row_count);
+        stored = append_cells(rows->columns.of, (uint32_t)batch->row_count);
     }
-    qres_words_free(&finder.words);
-    qres_buffer_free(&finder.text);
     qres_rows_close(rows);
     return result == QRES_OK ? lend_strings(stored) : NULL;
 }

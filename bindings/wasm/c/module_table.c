@@ -133,16 +133,14 @@ static bool is_qres(const uint8_t *bytes, size_t size) {
 
 /* Text becomes a .qres file, in place of itself. */
 static int take_text(struct module_table *table, const char *name) {
-    int result = module_compress(name, table->bytes, table->size, NULL, NULL);
-
-    if (result == QRES_OK) {
-        table->text_size = table->size;
-        free(table->bytes);
-        table->bytes = module_bytes.data;
-        table->size = module_bytes.size;
-        memset(&module_bytes, 0, sizeof module_bytes);
-    }
-    return result;
+    RETURN_IF_ERROR(
+        module_compress(name, table->bytes, table->size, NULL, NULL));
+    table->text_size = table->size;
+    free(table->bytes);
+    table->bytes = module_bytes.data;
+    table->size = module_bytes.size;
+    memset(&module_bytes, 0, sizeof module_bytes);
+    return QRES_OK;
 }
 
 /* Refuses a damaged or truncated file, without decoding its pages. */
@@ -214,8 +212,12 @@ EXPORT("rows") double module_rows(struct module_table *table) {
                                              .batch_rows = UINT64_MAX};
     const struct qres_batch *batch;
     struct qres_rows *rows = NULL;
-    int result = qres_file_read(table->file, &selection, &rows, &module_error);
+    int result;
 
+    if (table->is_counted) {
+        return (double)table->rows;
+    }
+    result = qres_file_read(table->file, &selection, &rows, &module_error);
     if (result == QRES_OK) {
         result = qres_rows_next(rows, &batch, &module_error);
     }
@@ -292,10 +294,6 @@ EXPORT("text_size") double module_text_size(struct module_table *table) {
 
 /* ---- columns ------------------------------------------------------------ */
 
-static bool is_time(uint64_t kind) {
-    return kind == QRES_TIME || kind == QRES_TIME_US;
-}
-
 /* int64 since 1970 as milliseconds. */
 static void put_times(double *out, const int64_t *times, size_t count,
                       uint64_t kind) {
@@ -306,7 +304,7 @@ static void put_times(double *out, const int64_t *times, size_t count,
     }
 }
 
-static int read_numbers(const struct module_table *table, uint32_t column,
+static int read_numbers(struct module_table *table, uint32_t column,
                         double *values) {
     uint64_t kind = table->info->fields[column].kind;
     const char *names[] = {table->info->fields[column].name, NULL};
@@ -316,7 +314,7 @@ static int read_numbers(const struct module_table *table, uint32_t column,
     size_t done = 0;
     int result;
 
-    selection.as = is_time(kind) ? QRES_AS_IS : QRES_AS_F64;
+    selection.as = batch_is_time(kind) ? QRES_AS_IS : QRES_AS_F64;
     result = qres_file_read(table->file, &selection, &rows, &module_error);
     while (result == QRES_OK) {
         size_t count;
@@ -327,7 +325,7 @@ static int read_numbers(const struct module_table *table, uint32_t column,
         }
         count = (size_t)batch->row_count;
         QRES_ASSERT(count <= table->rows - done);
-        if (is_time(kind)) {
+        if (batch_is_time(kind)) {
             put_times(values + done, batch->cells[0].values, count, kind);
         } else {
             memcpy(values + done, batch->cells[0].values,
@@ -336,6 +334,7 @@ static int read_numbers(const struct module_table *table, uint32_t column,
         done += count;
     }
     qres_rows_close(rows);
+    table->is_counted |= result == QRES_OK && done == table->rows;
     for (; done < table->rows; done++) {
         values[done] = (double)NAN;
     }
@@ -377,7 +376,7 @@ EXPORT("times") void *module_times(const struct module_table *table) {
 }
 
 EXPORT("numbers")
-double *module_numbers(const struct module_table *table, uint32_t column) {
+double *module_numbers(struct module_table *table, uint32_t column) {
     double *values = malloc(table->rows * sizeof *values + 1);
 
     if (values == NULL) {

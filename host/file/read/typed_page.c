@@ -202,7 +202,7 @@ int typed_page_index(struct typed_page_work *work,
     uint32_t index = 0;
 
     RETURN_IF_ERROR(qres_words_reset(&work->words, rows.count));
-    if (NATIVE_ONLY(rows.count != 0)) {
+    if (rows.count != 0) {
         RETURN_IF_ERROR(ARRAY_RESIZE(&work->strings, rows.count));
         first = list_short_strings(rows, work->strings.items);
         RETURN_IF_ERROR(qres_words_find_all(&work->words, work->strings.items,

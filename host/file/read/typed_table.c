@@ -343,9 +343,7 @@ static int gather_shaped(struct typed_table *table,
     size_t found;
 
     RETURN_IF_ERROR(ARRAY_RESERVE(&table->ends, count));
-    found = NATIVE_ONLY(true)
-                ? index_shaped_cells(cells, count, distinct, table->ends.items)
-                : 0;
+    found = index_shaped_cells(cells, count, distinct, table->ends.items);
     if (found == 0) {
         return append_shaped(shape, cells, count, out);
     }

@@ -333,8 +333,7 @@ int batch_column_gather(struct batch_column *column, struct batch_column *words,
     if (size > size_max) {
         return QRES_E_LIMIT;
     }
-    return NATIVE_ONLY(column->allows_words && before == 0 &&
-                       can_keep_words(words))
+    return column->allows_words && before == 0 && can_keep_words(words)
                ? keep_words(column, words, codes, count)
                : gather_strings(column, words, codes, count, (size_t)size);
 }
