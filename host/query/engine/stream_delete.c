@@ -37,15 +37,6 @@ static bool is_deleted_key(const struct stream_deletion *request,
            request->selects_key(request->context, key);
 }
 
-static int add_all_names(struct name_table *to, const struct name_table *from) {
-    for (uint32_t i = 0; i < from->count; i++) {
-        if (name_table_add(to, name_table_at(from, i)) == NAME_NONE) {
-            return QRES_E_MEMORY;
-        }
-    }
-    return QRES_OK;
-}
-
 /* Lists the selected keys in a range, and the span of their rows there. */
 static int resolve_keys(const struct stream_deletion *request,
                         const struct series_sources *sources,
@@ -98,8 +89,9 @@ static int resolve_tombstone(struct deletion_work *work,
     }
     if (resolve_keys(request, &now.sources, request->range, tombstone, fault) ==
             QRES_OK &&
-        (add_all_names(&work->notice.keys, &tombstone->keys) != QRES_OK ||
-         add_all_names(&work->notice.fields, &now.summary.fields) != QRES_OK)) {
+        (series_names_add(&work->notice.keys, &tombstone->keys) != QRES_OK ||
+         series_names_add(&work->notice.fields, &now.summary.fields) !=
+             QRES_OK)) {
         (void)fault_memory(fault);
     }
     series_snapshot_close(&now);

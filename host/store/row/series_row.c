@@ -78,3 +78,12 @@ bool series_key_matches(struct qres_cell key, const struct series_tag *tags,
     }
     return true;
 }
+
+int series_names_add(struct name_table *to, const struct name_table *from) {
+    for (uint32_t i = 0; i < from->count; i++) {
+        if (name_table_add(to, name_table_at(from, i)) == NAME_NONE) {
+            return QRES_E_MEMORY;
+        }
+    }
+    return QRES_OK;
+}

@@ -113,6 +113,8 @@ size_t series_tag_print(const struct series_tag *tag, uint8_t *out);
 /* Whether the key has all `tags`. An empty value selects keys without it. */
 bool series_key_matches(struct qres_cell key, const struct series_tag *tags,
                         size_t tag_count);
+/* Adds all tags, fields or keys of `from`. Returns 0 or QRES_E_MEMORY. */
+int series_names_add(struct name_table *to, const struct name_table *from);
 
 /* ==== Numbered rows (numbered_rows.c) ===================================== */
 

@@ -21,13 +21,6 @@ static void add_recent_key(struct recent_series *recent, struct qres_cell key) {
     (void)name_table_add(&recent->keys, condense_key(key, &(uint32_t){0}));
 }
 
-static void add_recent_fields(struct recent_series *recent,
-                              const struct name_table *fields) {
-    for (uint32_t i = 0; i < fields->count; i++) {
-        (void)name_table_add(&recent->fields, name_table_at(fields, i));
-    }
-}
-
 /* Returns false if compaction has replaced the file. */
 static bool add_recent_segment(struct recent_series *recent, char *path) {
     struct segment_reader reader = {0};
@@ -36,7 +29,7 @@ static bool add_recent_segment(struct recent_series *recent, char *path) {
 
     if (segment_reader_open(&reader, path, SEGMENT_LOADED, &fault) == QRES_OK) {
         (void)segment_reader_keys(&reader, &(uint64_t){0}, &fault);
-        add_recent_fields(recent, &reader.summary.fields);
+        (void)series_names_add(&recent->fields, &reader.summary.fields);
     }
     for (uint32_t i = 0; i < reader.keys.ends.count &&
                          key_table_text(&reader.keys, i, &key) == QRES_OK;
@@ -55,7 +48,7 @@ static void add_recent_log(struct recent_series *recent, const char *state,
 
     (void)series_log_read(&log, state, stream, &(struct fault){0});
     logged = series_log_find(&log, stream);
-    add_recent_fields(recent, &logged->fields);
+    (void)series_names_add(&recent->fields, &logged->fields);
     for (uint32_t i = 0; i < logged->keys.count; i++) {
         add_recent_key(recent, name_table_at(&logged->keys, i));
     }

@@ -78,12 +78,7 @@ int summary_add_summary(struct segment_summary *summary,
     if (other->time_digits > summary->time_digits) {
         summary->time_digits = other->time_digits;
     }
-    for (uint32_t i = 0; i < other->tags.count; i++) {
-        if (name_table_add(&summary->tags, name_table_at(&other->tags, i)) ==
-            NAME_NONE) {
-            return QRES_E_MEMORY;
-        }
-    }
+    RETURN_IF_ERROR(series_names_add(&summary->tags, &other->tags));
     for (uint32_t i = 0; i < other->fields.count; i++) {
         uint32_t field =
             summary_add_field(summary, name_table_at(&other->fields, i));

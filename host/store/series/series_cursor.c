@@ -205,16 +205,6 @@ static int add_cursor_sources(struct series_cursor *cursor,
                : QRES_OK;
 }
 
-static int add_field_names(struct name_table *to,
-                           const struct name_table *from) {
-    for (uint32_t i = 0; i < from->count; i++) {
-        if (name_table_add(to, name_table_at(from, i)) == NAME_NONE) {
-            return QRES_E_MEMORY;
-        }
-    }
-    return QRES_OK;
-}
-
 static const struct segment_summary *
 source_summary(const struct cursor_source *source) {
     return source->reader != NULL ? &source->reader->summary
@@ -232,10 +222,10 @@ static int prepare_for_readings(struct series_cursor *cursor) {
     }
     cursor->same.is_for_storage = cursor->selection.is_for_storage;
     RETURN_IF_ERROR(
-        add_field_names(&cursor->all_fields, cursor->selection.fields));
+        series_names_add(&cursor->all_fields, cursor->selection.fields));
     for (size_t i = 0; i < cursor->sources.count; i++) {
-        RETURN_IF_ERROR(add_field_names(&cursor->all_fields,
-                                        &source_summary(&sources[i])->fields));
+        RETURN_IF_ERROR(series_names_add(&cursor->all_fields,
+                                         &source_summary(&sources[i])->fields));
     }
     return QRES_OK;
 }

@@ -34,12 +34,7 @@ struct line_shape {
 };
 
 static uint32_t count_bits(uint32_t mask) {
-    uint32_t count = 0;
-
-    for (; mask != 0; mask &= mask - 1) {
-        count++;
-    }
-    return count;
+    return (uint32_t)__builtin_popcount(mask);
 }
 
 /* The roles of short cells, which repeat. An entry is a text and its role. */
