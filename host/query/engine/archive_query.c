@@ -96,7 +96,6 @@ static int read_bound(struct archive_query *query, const char *name,
 static int find_range(struct archive_query *query, const char **parameter) {
     const struct query_request *request = &query->request;
     const struct query_part *own = &query->parts.items[0];
-    int result;
 
     query->range = (struct query_range){{INT64_MIN, true}, {INT64_MAX, true}};
     if (request->last_s != 0) {
@@ -113,12 +112,10 @@ static int find_range(struct archive_query *query, const char **parameter) {
             request->state, knows_zone ? NULL : own->stream, request->last_s);
     }
     *parameter = "from";
-    result = read_bound(query, *parameter, request->from, &query->range.from);
-    if (result == QRES_OK) {
-        *parameter = "to";
-        result = read_bound(query, *parameter, request->to, &query->range.to);
-    }
-    return result;
+    RETURN_IF_ERROR(
+        read_bound(query, *parameter, request->from, &query->range.from));
+    *parameter = "to";
+    return read_bound(query, *parameter, request->to, &query->range.to);
 }
 
 /* ---- the query ---------------------------------------------------------- */

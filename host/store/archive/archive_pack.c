@@ -89,10 +89,7 @@ static int copy(const char *path, const char *next, const char *level,
     int result;
 
     clean(next);
-    result = make_like(next, before, fault);
-    if (result != QRES_OK) {
-        return result;
-    }
+    RETURN_IF_ERROR(make_like(next, before, fault));
     result = qres_open(&file, path, NULL, &error);
     if (result == QRES_OK) {
         result = qres_appender_open(&made, next, &plan, NULL, &error);

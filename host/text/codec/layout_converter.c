@@ -23,15 +23,10 @@ static uint8_t separator_of(const struct qres_layout_converter *converter) {
 
 static int put_marked(struct qres_layout_converter *converter, uint8_t mark,
                       struct qres_cell text, bool has_ending) {
-    int result = qres_buffer_put(&converter->out, &mark, 1);
-
-    if (result == QRES_OK) {
-        result = qres_layout_put_escaped(&converter->out, text,
-                                         separator_of(converter));
-    }
-    return result == QRES_OK
-               ? qres_buffer_put(&converter->out, "\n", has_ending)
-               : result;
+    RETURN_IF_ERROR(qres_buffer_put(&converter->out, &mark, 1));
+    RETURN_IF_ERROR(qres_layout_put_escaped(&converter->out, text,
+                                            separator_of(converter)));
+    return qres_buffer_put(&converter->out, "\n", has_ending);
 }
 
 static int put_verbatim(struct qres_layout_converter *converter, uint8_t mark,
@@ -74,13 +69,10 @@ static int put_malformed(struct qres_layout_converter *converter,
 
 static int keep_before(struct qres_layout_converter *converter,
                        struct qres_cell text) {
-    int result = converter->before.size + text.size > PIECE_SIZE
-                     ? flush_before(converter)
-                     : QRES_OK;
-
-    return result == QRES_OK
-               ? qres_buffer_put(&converter->before, text.text, text.size)
-               : result;
+    if (converter->before.size + text.size > PIECE_SIZE) {
+        RETURN_IF_ERROR(flush_before(converter));
+    }
+    return qres_buffer_put(&converter->before, text.text, text.size);
 }
 
 /* ---- rows ------------------------------------------------------------ */
@@ -89,14 +81,11 @@ static int prepare_order(struct qres_layout_converter *converter) {
     const struct qres_layout_tracker *tracker = &converter->tracker;
     const uint32_t *order = tracker->order.items;
     uint32_t *places;
-    int result;
 
     converter->runs_header = tracker->headers + 1;
     converter->runs.size = 0;
-    result = ARRAY_RESIZE(&converter->places, tracker->columns.names.count);
-    if (result != QRES_OK) {
-        return result;
-    }
+    RETURN_IF_ERROR(
+        ARRAY_RESIZE(&converter->places, tracker->columns.names.count));
     places = converter->places.items;
     memset(places, 0xff, converter->places.count * sizeof *places);
     for (uint32_t i = 0; i < tracker->order.count; i++) {
@@ -130,37 +119,27 @@ static int put_cells(struct qres_layout_converter *converter) {
 static int put_layout(struct qres_layout_converter *converter) {
     struct qres_buffer *out = &converter->out;
     struct qres_cell before = {converter->before.data, converter->before.size};
-    int result = qres_layout_put_number(out, converter->tracker.line.row.cells);
 
-    if (result == QRES_OK) {
-        result =
-            qres_buffer_put(out, converter->runs.data, converter->runs.size);
+    RETURN_IF_ERROR(
+        qres_layout_put_number(out, converter->tracker.line.row.cells));
+    RETURN_IF_ERROR(
+        qres_buffer_put(out, converter->runs.data, converter->runs.size));
+    if (before.size != 0) {
+        RETURN_IF_ERROR(qres_buffer_put(out, ":", 1));
     }
-    if (result == QRES_OK && before.size != 0) {
-        result = qres_buffer_put(out, ":", 1);
-    }
-    return result == QRES_OK
-               ? qres_layout_put_escaped(out, before, separator_of(converter))
-               : result;
+    return qres_layout_put_escaped(out, before, separator_of(converter));
 }
 
 static int put_row(struct qres_layout_converter *converter,
                    struct qres_cell text) {
     size_t ending = converter->tracker.line.row.ending; /* also its size */
     size_t start = converter->out.size;
-    int result = converter->runs_header != converter->tracker.headers + 1
-                     ? prepare_order(converter)
-                     : QRES_OK;
 
-    if (result == QRES_OK) {
-        result = put_cells(converter);
+    if (converter->runs_header != converter->tracker.headers + 1) {
+        RETURN_IF_ERROR(prepare_order(converter));
     }
-    if (result == QRES_OK) {
-        result = put_layout(converter);
-    }
-    if (result != QRES_OK) {
-        return result;
-    }
+    RETURN_IF_ERROR(put_cells(converter));
+    RETURN_IF_ERROR(put_layout(converter));
     if (converter->out.size - start + 2 >= QRES_TABLE_LINE_MAX) {
         converter->out.size = start;
         return put_malformed(converter, text);

@@ -10,6 +10,7 @@
 
 #include <string.h>
 
+#include "fault.h"
 #include "native_only.h"
 #include "qres/bits.h"
 #include "table_layout.h"
@@ -71,18 +72,14 @@ int qres_layout_record_pack(const struct qres_layout_record *record,
                             struct qres_buffer *out) {
     const uint32_t *edits = record->edits.items;
     size_t count = record->edits.count;
-    int result = qres_buffer_put(out, &record->separator, 1);
 
-    if (result == QRES_OK) {
-        result = qres_buffer_varint(out, record->columns);
+    RETURN_IF_ERROR(qres_buffer_put(out, &record->separator, 1));
+    RETURN_IF_ERROR(qres_buffer_varint(out, record->columns));
+    RETURN_IF_ERROR(qres_buffer_varint(out, count));
+    for (size_t i = 0; i < count; i++) {
+        RETURN_IF_ERROR(qres_buffer_varint(out, edits[i]));
     }
-    if (result == QRES_OK) {
-        result = qres_buffer_varint(out, count);
-    }
-    for (size_t i = 0; result == QRES_OK && i < count; i++) {
-        result = qres_buffer_varint(out, edits[i]);
-    }
-    return result;
+    return QRES_OK;
 }
 
 /* ---- reading --------------------------------------------------------- */

@@ -462,14 +462,9 @@ static int hold(struct qres_layout_tracker *tracker,
     bool has_names = tracker->names.size != 0;
     bool may_be_units = has_names && tracker->units.size == 0 &&
                         seen->known == 0 && tracker->line.row.cells > 1;
-    int result = qres_buffer_put(&tracker->held, &size, sizeof size);
 
-    if (result == QRES_OK) {
-        result = qres_buffer_put(&tracker->held, text.text, text.size);
-    }
-    if (result != QRES_OK) {
-        return result;
-    }
+    RETURN_IF_ERROR(qres_buffer_put(&tracker->held, &size, sizeof size));
+    RETURN_IF_ERROR(qres_buffer_put(&tracker->held, text.text, text.size));
     if (may_be_units && (tracker->is_certain || is_units(&tracker->line))) {
         return qres_buffer_put(&tracker->units, text.text, text.size);
     }

@@ -462,11 +462,9 @@ static int cut_checked(struct qres_rewriter *rewriter, struct qres_cell line,
     bool is_json = how->kind == QRES_REWRITE_JSON;
     size_t start = out->size;
     struct qres_cell cells;
-    int result = rewrite_entries[how->kind].cut(rewriter, line, out);
+    int result;
 
-    if (result != QRES_OK) {
-        return result;
-    }
+    RETURN_IF_ERROR(rewrite_entries[how->kind].cut(rewriter, line, out));
     cells = (struct qres_cell){out->data + start, out->size - start};
     /* Without the spaces that followed it, a CR would join the line ending. */
     if (cells.size != 0 && cells.text[cells.size - 1] == '\r' &&

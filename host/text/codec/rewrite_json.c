@@ -182,12 +182,10 @@ int qres_json_sort_members(struct qres_json_layout *layout,
 
 static int put_value(struct qres_cell value, struct qres_buffer *out) {
     size_t start = out->size;
-    int result = qres_buffer_put(out, value.text, value.size);
 
-    if (result == QRES_OK) {
-        out->size = start + qres_json_to_cell(out->data + start, value.size);
-    }
-    return result;
+    RETURN_IF_ERROR(qres_buffer_put(out, value.text, value.size));
+    out->size = start + qres_json_to_cell(out->data + start, value.size);
+    return QRES_OK;
 }
 
 /* Only invalid JSON has a value that would end its cell or mark its line. */

@@ -105,18 +105,14 @@ static int open_odd(struct qres_table_decoder *decoder,
 /* ---- rows ------------------------------------------------------------ */
 
 static int put_text(struct qres_table_decoder *decoder, struct qres_cell cell) {
-    int result;
-
     /* CRs beyond the table's line ending are stored in the last cell. */
     while (decoder->cell_column + 1 == decoder->dialect->columns &&
            cell.size != 0 && cell.text[cell.size - 1] == '\r') {
         cell.size--;
     }
-    result = take_room(decoder, cell.size);
-    return result == QRES_OK
-               ? decoder->cell(decoder->context, decoder->cell_row,
-                               decoder->cell_column, cell)
-               : result;
+    RETURN_IF_ERROR(take_room(decoder, cell.size));
+    return decoder->cell(decoder->context, decoder->cell_row,
+                         decoder->cell_column, cell);
 }
 
 static int put_cell(struct qres_table_decoder *decoder, uint32_t column,

@@ -767,14 +767,12 @@ int qres_table_encoder_next(struct qres_table_encoder *encoder,
     encoder->group.forms = (struct qres_text_forms){
         .allows_series = encoder->format >= QRES_FORMAT_TRANSFORMS,
         .level = encoder->level};
-    result = pack_odd(encoder);
-    if (result == QRES_OK && columns != 0) {
-        result = encode_columns(encoder);
+    RETURN_IF_ERROR(pack_odd(encoder));
+    if (columns != 0) {
+        RETURN_IF_ERROR(encode_columns(encoder));
     }
-    if (result == QRES_OK) {
-        *group = &encoder->group;
-    }
-    return result;
+    *group = &encoder->group;
+    return QRES_OK;
 }
 
 /* Leaves out what is no row; the ending of the row before comes instead. */
@@ -810,22 +808,16 @@ static int begin_rows(struct qres_table_encoder *encoder,
 static int begin(struct qres_table_encoder *encoder,
                  const struct qres_table_start *start) {
     struct qres_row_reader *rows_in = &encoder->rows_in;
-    int result = qres_row_reader_fill(
-        rows_in, DETECT_SIZE + (start != NULL ? start->skip : 0));
 
-    if (result == QRES_OK) {
-        result =
-            start == NULL
-                ? qres_dialect_detect(&encoder->dialect, rows_in->text.data,
-                                      rows_in->text.size, rows_in->ended)
-                : qres_dialect_copy(&encoder->dialect, start->dialect);
-    }
-    if (result == QRES_OK && encoder->dialect.columns == 0 &&
-        rows_in->text.size != 0) {
-        result = QRES_E_ARG;
-    }
-    if (result != QRES_OK) {
-        return result;
+    RETURN_IF_ERROR(qres_row_reader_fill(
+        rows_in, DETECT_SIZE + (start != NULL ? start->skip : 0)));
+    RETURN_IF_ERROR(
+        start == NULL
+            ? qres_dialect_detect(&encoder->dialect, rows_in->text.data,
+                                  rows_in->text.size, rows_in->ended)
+            : qres_dialect_copy(&encoder->dialect, start->dialect));
+    if (encoder->dialect.columns == 0 && rows_in->text.size != 0) {
+        return QRES_E_ARG;
     }
     encoder->start.skip = encoder->dialect.head.size;
     encoder->start = start != NULL ? *start : encoder->start;

@@ -208,17 +208,13 @@ static int index_names(struct qres_dialect *dialect) {
     size_t from = dialect->header_from;
     struct qres_span *spans;
     struct qres_row row;
-    int result;
 
     if (!dialect->header || dialect->columns == 0 ||
         from >= dialect->head.size) {
         return QRES_OK;
     }
     dialect->names.count = 0;
-    result = ARRAY_PAD(&dialect->names, dialect->columns);
-    if (result != QRES_OK) {
-        return result;
-    }
+    RETURN_IF_ERROR(ARRAY_PAD(&dialect->names, dialect->columns));
     spans = dialect->names.items;
     if (!qres_row_cut(&row, &cut, dialect->head.data + from,
                       measure_names(dialect), spans, dialect->columns) ||
@@ -309,16 +305,15 @@ static int find_header(struct qres_header *header, const struct qres_cut *cut,
                        uint32_t columns, const uint8_t *text, size_t size) {
     size_t from = header->rows_from;
     struct qres_header found;
-    int result =
-        qres_header_find(&found, cut, columns, text + from, size - from);
 
-    if (result == QRES_OK &&
-        from + found.rows_from <= QRES_TABLE_PREAMBLE_MAX) {
+    RETURN_IF_ERROR(
+        qres_header_find(&found, cut, columns, text + from, size - from));
+    if (from + found.rows_from <= QRES_TABLE_PREAMBLE_MAX) {
         header->is_there = found.is_there;
         header->from = from + found.from;
         header->rows_from = from + found.rows_from;
     }
-    return result;
+    return QRES_OK;
 }
 
 /* Whether a long run has no row with the detected number of cells. */

@@ -90,16 +90,14 @@ static void *open_table(struct text_converter *converter, bool to_utf8) {
 
 static int put_windows_1252(struct qres_cell text, struct qres_buffer *out) {
     size_t start = out->size;
-    int result = qres_buffer_put(out, NULL, WINDOWS_1252_BOUND(text.size));
 
-    if (result == QRES_OK) {
-        out->size = start;
-        for (size_t i = 0; i < text.size; i++) {
-            out->size +=
-                windows_1252_to_utf8(text.text + i, 1, out->data + out->size);
-        }
+    RETURN_IF_ERROR(qres_buffer_put(out, NULL, WINDOWS_1252_BOUND(text.size)));
+    out->size = start;
+    for (size_t i = 0; i < text.size; i++) {
+        out->size +=
+            windows_1252_to_utf8(text.text + i, 1, out->data + out->size);
     }
-    return result;
+    return QRES_OK;
 }
 
 /* Takes the invalid sequence that begins *text. */
