@@ -22,7 +22,8 @@
 #define st_mtim st_mtimespec
 #endif
 
-#define TRANSFER_SIZE ((size_t)1 << 16)
+/* BLAKE3 hashes groups of 1 KiB chunks with vectors, but never the last one. */
+#define TRANSFER_SIZE ((size_t)65 << 10)
 
 int backup_fail(struct fault *fault, const char *path, const char *action) {
     return fault_system(fault, STATE_PATH("%.140s: cannot %s", path, action));
