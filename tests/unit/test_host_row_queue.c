@@ -19,16 +19,19 @@ struct queue_case {
     uint32_t backlog;   /* rows that are added before one is removed */
     bool has_straggler; /* the first row has the last time */
     bool uses_file;
+    bool is_batch;
 };
 
 static const struct queue_case cases[] = {
-    {"ordered", 1 << 17, 1, 1, 10, false, false},
-    {"shuffled in memory", 0, 0, 500, ROW_COUNT, false, false},
-    {"shuffled in runs", 4096, 0, 500, ROW_COUNT, false, true},
-    {"reversed in runs", 4096, -1, 1, ROW_COUNT, false, true},
-    {"equal times in runs", 4096, 0, 1, ROW_COUNT, false, true},
-    {"runs while rows leave", 4096, 1, 300, 400, false, true},
-    {"one row that stays is compacted", 1 << 17, 1, 5, 10, true, false}};
+    {"ordered", 1 << 17, 1, 1, 10, false, false, false},
+    {"shuffled in memory", 0, 0, 500, ROW_COUNT, false, false, false},
+    {"sorted at once in memory", 0, 0, 500, ROW_COUNT, false, false, true},
+    {"sorted at once in runs", 4096, 1, 30, ROW_COUNT, true, true, true},
+    {"shuffled in runs", 4096, 0, 500, ROW_COUNT, false, true, false},
+    {"reversed in runs", 4096, -1, 1, ROW_COUNT, false, true, false},
+    {"equal times in runs", 4096, 0, 1, ROW_COUNT, false, true, false},
+    {"runs while rows leave", 4096, 1, 300, 400, false, true, false},
+    {"one row that stays is compacted", 1 << 17, 1, 5, 10, true, false, false}};
 
 static uint32_t size_of(uint32_t number) {
     return number % 1000 == 999 ? SIZE_MOST : number % 37;
@@ -59,7 +62,8 @@ static void remove_row(struct row_queue *queue, struct queued_row *previous) {
 static void test_order(void **state) {
     static uint8_t bytes[SIZE_MOST];
     const struct queue_case *test = *state;
-    struct row_queue queue = {.budget = test->budget};
+    struct row_queue queue = {.budget = test->budget,
+                              .is_batch = test->is_batch};
     struct queued_row previous = {.time_ns = INT64_MIN};
     const uint8_t *rest = NULL;
     struct fault fault = {0};
@@ -84,6 +88,9 @@ static void test_order(void **state) {
         if (i >= test->backlog) {
             remove_row(&queue, &previous);
         }
+    }
+    if (test->is_batch) {
+        assert_int_equal(row_queue_sort(&queue), QRES_OK);
     }
     for (uint32_t i = 0; i < test->backlog; i++) {
         remove_row(&queue, &previous);

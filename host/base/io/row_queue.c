@@ -7,6 +7,7 @@
 #include "input.h"
 #include "row_queue.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define RUN_BUFFER_SIZE 16384
@@ -104,6 +105,39 @@ static int compact(struct row_queue *queue) {
     return QRES_OK;
 }
 
+/* Merges the sorted rows below `right` with those from there to `end`. */
+static void merge_sorted(struct queued_row *rows, size_t right, size_t end,
+                         struct queued_row *spare) {
+    size_t at = right;
+
+    while (at != 0 && is_before(&rows[right], &rows[at - 1])) {
+        at--;
+    }
+    memcpy(spare, rows + at, (right - at) * sizeof *rows);
+    while (at < right) {
+        rows[at++] = right < end && is_before(&rows[right], spare)
+                         ? rows[right++]
+                         : *spare++;
+    }
+}
+
+int row_queue_sort(struct row_queue *queue) {
+    size_t count = queue->is_heap ? queue->rows.count : 0;
+    struct queued_row *spare = malloc(count * sizeof *spare + 1);
+
+    RETURN_IF_ERROR(spare != NULL ? QRES_OK : QRES_E_MEMORY);
+    for (size_t width = 1; width < count; width *= 2) {
+        for (size_t at = 0; at + width < count; at += 2 * width) {
+            merge_sorted(queue->rows.items + at, width,
+                         count - at < 2 * width ? count - at : 2 * width,
+                         spare);
+        }
+    }
+    free(spare);
+    queue->is_heap = false;
+    return QRES_OK;
+}
+
 /* ---- rows in the temporary file ----------------------------------------- */
 
 int row_queue_scratch(struct output *file, struct fault *fault) {
@@ -170,6 +204,7 @@ static int advance_run(struct row_queue *queue, uint32_t index,
 static int write_queue_run(struct row_queue *queue, struct fault *fault) {
     struct queue_run run = {.offset = queue->file.size};
 
+    RETURN_IF_ERROR(row_queue_sort(queue));
     while (queue->live_size != 0) {
         const struct queued_row *row = &queue->rows.items[queue->first];
 
@@ -226,8 +261,9 @@ int row_queue_add(struct row_queue *queue, struct queued_row row,
     if (result == QRES_OK) {
         memcpy(queue->bytes.data + row.place, bytes, row.size);
         queue->bytes.size--;
-        result = queue->is_heap ? heap_add(&queue->rows, row)
-                                : ARRAY_PUSH(&queue->rows, row);
+        result = queue->is_heap && !queue->is_batch
+                     ? heap_add(&queue->rows, row)
+                     : ARRAY_PUSH(&queue->rows, row);
     }
     if (result != QRES_OK) {
         return fault_code(fault, result);

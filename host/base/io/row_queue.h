@@ -32,6 +32,7 @@ ARRAY_STRUCT(queued_rows, struct queued_row);
 /* Zeroed is empty. */
 struct row_queue {
     size_t budget; /* bytes; 0: ROW_QUEUE_BUDGET */
+    bool is_batch; /* set by the caller, who calls row_queue_sort to peek */
     uint64_t arrivals;
     struct queued_rows rows; /* `place` is in `bytes` */
     size_t first;            /* the rows before it have left; 0 in a heap */
@@ -47,6 +48,8 @@ struct row_queue {
 /* Copies `row.size` bytes. Returns 0, QRES_E_MEMORY or QRES_E_IO. */
 int row_queue_add(struct row_queue *queue, struct queued_row row,
                   const uint8_t *bytes, struct fault *fault);
+/* Is faster than a heap if all rows will leave. Returns 0 or QRES_E_MEMORY. */
+int row_queue_sort(struct row_queue *queue);
 /* The first row or NULL, valid with its `bytes` until the queue changes. */
 const struct queued_row *row_queue_peek(const struct row_queue *queue,
                                         const uint8_t **bytes);

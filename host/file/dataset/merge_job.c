@@ -158,7 +158,7 @@ static int keep_new_fields(struct merge_job *merge) {
 /* Nobody asked for this rewrite, so it must not require a newer reader. */
 static int keep_append_level(struct merge_job *merge) {
     struct input in = merge->first->qres;
-    struct append_job job = {0};
+    struct append_job job = {.head.defers_last = true};
     int result;
 
     input_seek(&in, 0);
@@ -444,6 +444,7 @@ static struct merge_job *make_merge(const struct merge_request *request,
     made->series = request->share != NULL && request->share->series != NULL
                        ? request->share->series
                        : &made->own_series;
+    made->rows.is_batch = true;
     made->tail.fd = -1;
     made->lock = -1;
     made->out.fd = -1;

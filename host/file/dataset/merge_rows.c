@@ -19,17 +19,18 @@ struct row_selector {
     struct merge_job *merge;
     const struct qres_merge_plan *plan;
     bool has_range;
-    bool has_spans; /* the further inputs have been surveyed for them */
+    bool has_spans;        /* the further inputs have been surveyed for them */
+    bool is_path_selected; /* by the plan's `where` */
     struct qres_moment range[2];
     struct merge_survey survey;
     struct merge_update update;
-    bool is_path_selected;          /* by the plan's `where` */
     struct series_instants removed; /* that need a successor */
     uint64_t balance;    /* the hashes of the added minus the removed rows */
     int64_t last_stored; /* the sort key of the previous stored row */
     struct row_queue candidates;
-    struct row_queue duplicates; /* by their `number` */
-    struct queued_row kept;      /* the last candidate that is no duplicate */
+    struct row_queue duplicates;   /* by their `number` */
+    struct queued_row kept;        /* the last candidate that is no duplicate */
+    struct qres_buffer kept_bytes; /* of the first one with its checksum */
     /* At some timestamp, two inputs have: */
     bool inputs_agree;  /* equal rows */
     bool inputs_differ; /* different rows */
@@ -170,17 +171,30 @@ static int check_origins(struct merge_job *merge, uint32_t first,
         "--force");
 }
 
-/* `seen` has the distinct rows with the same time and checksum. */
+/* `seen` has the distinct rows before it with the same time and checksum. */
 static int note_if_duplicate(struct row_selector *selector,
                              struct name_table *seen,
                              const struct queued_row *row,
                              const uint8_t *bytes) {
-    uint32_t count = seen->count;
-    uint32_t index = name_table_add(seen, (struct qres_cell){bytes, row->size});
-    bool is_new = index == count;
+    struct qres_buffer *first = &selector->kept_bytes;
+    bool is_new = selector->kept.origin == 0 ||
+                  row->time_ns != selector->kept.time_ns ||
+                  row->rank != selector->kept.rank;
 
-    if (index == NAME_NONE) {
-        return QRES_E_MEMORY;
+    /* Most checksums occur once, so their first row waits outside `seen`. */
+    if (is_new) {
+        name_table_free(seen);
+        first->size = 0;
+        RETURN_IF_ERROR(qres_buffer_put(first, bytes, row->size));
+    } else {
+        uint32_t own = name_table_add(seen, qres_buffer_view(first));
+        uint32_t count = seen->count;
+        uint32_t index =
+            name_table_add(seen, (struct qres_cell){bytes, row->size});
+
+        RETURN_IF_ERROR(own != NAME_NONE && index != NAME_NONE ? QRES_OK
+                                                               : QRES_E_MEMORY);
+        is_new = index == count;
     }
     if (selector->kept.origin != 0 && selector->kept.origin != row->origin &&
         selector->kept.time_ns == row->time_ns) {
@@ -199,19 +213,14 @@ static int note_if_duplicate(struct row_selector *selector,
 static int list_duplicates(struct row_selector *selector) {
     struct row_queue *queue = &selector->candidates;
     struct merge_job *merge = selector->merge;
-    struct queued_row previous = {0};
     struct name_table seen = {0};
     const struct queued_row *row;
     const uint8_t *bytes = NULL;
     uint64_t done = 0;
-    int result = QRES_OK;
+    int result = row_queue_sort(queue);
 
     while (result == QRES_OK && (row = row_queue_peek(queue, &bytes)) != NULL) {
-        if (row->time_ns != previous.time_ns || row->rank != previous.rank) {
-            name_table_free(&seen);
-        }
-        previous = *row;
-        if (result == QRES_OK && row->origin != 0) {
+        if (row->origin != 0) {
             result = note_if_duplicate(selector, &seen, row, bytes);
         }
         if (result == QRES_OK) {
@@ -224,8 +233,8 @@ static int list_duplicates(struct row_selector *selector) {
     }
     name_table_free(&seen);
     row_queue_free(queue);
-    *queue = (struct row_queue){0};
-    return result;
+    qres_buffer_free(&selector->kept_bytes);
+    return result == QRES_OK ? row_queue_sort(&selector->duplicates) : result;
 }
 
 /* ---- the result --------------------------------------------------------- */
@@ -553,6 +562,7 @@ static int run_selection(struct row_selector *selector,
     }
     RETURN_IF_ERROR(prepare_selection(selector, source));
     RETURN_IF_ERROR(walk_merged_rows(selector, source, queue_result_row));
+    RETURN_IF_ERROR(row_queue_sort(&merge->rows));
     if (merge_needs_times(merge)) {
         RETURN_IF_ERROR(
             merge_check_survey(merge, &selector->survey, selector->range));
@@ -677,8 +687,8 @@ int merge_select_rows(struct merge_job *merge,
         .is_path_selected = merge_series_selects_path(merge, merge->target),
         .last_stored = INT64_MIN,
         .survey = {.inputs = merge->inputs},
-        .candidates = {.budget = merge->rows.budget},
-        .duplicates = {.budget = merge->rows.budget / 4},
+        .candidates = {merge->rows.budget, .is_batch = true},
+        .duplicates = {merge->rows.budget / 4, .is_batch = true},
         .last = {.time_ns = INT64_MIN}};
     int result;
 

@@ -231,6 +231,7 @@ static int find_update_edits(struct update_matcher *matcher) {
 
     RETURN_IF_ERROR(
         source->walk(source->context, 0, queue_update_candidate, matcher));
+    RETURN_IF_ERROR(row_queue_sort(&matcher->candidates));
     RETURN_IF_ERROR(match_update_candidates(matcher));
     return matcher->early_rows == 0
                ? QRES_OK
@@ -245,7 +246,7 @@ int merge_update_open(struct merge_update *update, struct merge_job *merge,
                       const struct merge_source *source) {
     struct update_matcher matcher = {
         .update = update,
-        .candidates = {.budget = merge->rows.budget},
+        .candidates = {merge->rows.budget, .is_batch = true},
         .last_stored = INT64_MIN};
     int result;
 
