@@ -36,6 +36,7 @@ struct merge_input {
     /* Its rows in the formats of the first input, as a .qres file; or empty. */
     struct qres_buffer converted;
     bool was_compared;
+    bool loses_types; /* by the conversion, and that is not reported yet */
     struct u32_array path_keys; /* fields that the target's path supplies */
 };
 
@@ -96,9 +97,12 @@ typedef int merge_take_line(void *context, uint32_t row, struct qres_cell line,
                             bool is_malformed);
 /* A sink of a table decoder that appends to a buffer. */
 int merge_collect_text(void *buffer, const uint8_t *bytes, size_t size);
-/* Decodes the row group that was read last. `text` is scratch. */
+/* Prints the row group that was read last, unless it has malformed rows. */
+int merge_print_lines(const struct table_groups *groups,
+                      struct qres_buffer *text);
+/* Passes on its rows. `text` is the result of merge_print_lines. */
 int merge_read_lines(const struct table_groups *groups,
-                     struct qres_buffer *text, merge_take_line *take,
+                     const struct qres_buffer *text, merge_take_line *take,
                      void *context);
 
 /* Malformed rows that bypass a join, queued by the number of the next row. */

@@ -117,16 +117,19 @@ int merge_collect_text(void *buffer, const uint8_t *bytes, size_t size) {
     return qres_buffer_put(buffer, bytes, size);
 }
 
-static int print_group(const struct table_groups *groups,
-                       struct qres_buffer *text) {
+int merge_print_lines(const struct table_groups *groups,
+                      struct qres_buffer *text) {
     struct qres_table_decoder *decoder = NULL;
-    int result = qres_table_decoder_open(&decoder, &groups->table.dialect,
-                                         merge_collect_text, text);
+    int result;
 
-    if (result == QRES_OK) {
-        qres_table_decoder_skip_head(decoder);
-        result = qres_table_decoder_group(decoder, &groups->table.group);
+    text->size = 0;
+    if (groups->table.group.odd.size != 0) {
+        return QRES_OK;
     }
+    RETURN_IF_ERROR(qres_table_decoder_open(&decoder, &groups->table.dialect,
+                                            merge_collect_text, text));
+    qres_table_decoder_skip_head(decoder);
+    result = qres_table_decoder_group(decoder, &groups->table.group);
     if (result == QRES_OK) {
         result = qres_table_decoder_finish(decoder);
     }
@@ -144,13 +147,11 @@ static size_t measure_line(const struct qres_buffer *text, size_t at) {
 
 /* Printing is much faster than assembling, but requires a line for each row. */
 int merge_read_lines(const struct table_groups *groups,
-                     struct qres_buffer *text, merge_take_line *take,
+                     const struct qres_buffer *text, merge_take_line *take,
                      void *context) {
     const struct qres_table_group *group = &groups->table.group;
     uint64_t count = 0;
 
-    text->size = 0;
-    RETURN_IF_ERROR(group->odd.size == 0 ? print_group(groups, text) : QRES_OK);
     for (size_t at = 0, size; (size = measure_line(text, at)) != 0;
          at += size) {
         count++;
@@ -400,6 +401,7 @@ static int spool_text_table(struct text_spool *spool,
         RETURN_IF_ERROR(
             progress_tell(&progress, i, groups->index.places.count, fault));
         RETURN_IF_ERROR(table_groups_read(groups, i, NULL, fault));
+        RETURN_IF_ERROR(merge_print_lines(groups, &spool->lines));
         RETURN_IF_ERROR(
             merge_read_lines(groups, &spool->lines, spool_line, spool));
     }

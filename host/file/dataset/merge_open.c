@@ -11,6 +11,10 @@
 #include "merge_private.h"
 #include "new_rows.h"
 #include "stored_kind.h"
+#include "thread_pool.h"
+
+/* Inputs that the threads convert between two reports of progress. */
+#define CONVERTED_INPUTS_MAX 32
 
 /* Inputs are read several times, and only the target is locked. */
 static bool has_input_changed(struct merge_input *input) {
@@ -82,14 +86,14 @@ struct qres_file *merge_open_file(const struct merge_job *merge, size_t index,
 }
 
 /* Compresses the converted text, with the input's types and error bounds. */
-static int keep_converted(struct merge_job *merge, struct merge_input *input,
-                          struct new_rows *rows) {
+static int keep_converted(const struct merge_job *merge,
+                          struct merge_input *input, struct new_rows *rows,
+                          struct fault *fault) {
     const char *declared = rows->input->printer.types;
     double bounds[QRES_COLUMNS_MAX] = {0};
     char types[QRES_COLUMNS_MAX + 1] = "";
     const struct pack_kept kept = {.types = declared != NULL ? types : NULL,
                                    .dialect = find_target_dialect(merge)};
-    struct fault *fault = &merge->fault;
     struct output packed;
     struct input text;
     struct compress_job job = {.pack = {.in = &text,
@@ -129,7 +133,9 @@ static int keep_converted(struct merge_job *merge, struct merge_input *input,
     return result;
 }
 
-int merge_convert_input(struct merge_job *merge, size_t index) {
+/* Changes only that input, so several threads may call it. */
+static int convert_input(const struct merge_job *merge, size_t index,
+                         struct fault *fault) {
     const struct merge_request *request = &merge->request;
     struct merge_input *input = &merge->inputs[index];
     struct qres_options options = request->options;
@@ -144,34 +150,64 @@ int merge_convert_input(struct merge_job *merge, size_t index) {
     struct fault unread = {0}; /* merge_open_input reports it */
     int result = QRES_OK;
 
-    /* A probe compares stored files, and counts on their row numbers. */
-    if (index == 0 || input->was_compared || merge_share_of(merge)->is_probe) {
+    if (input->was_compared) {
         return QRES_OK;
     }
-    input->was_compared = true;
     dataset_mute(&options);
     options.hints = input->is_stored ? NULL : options.hints;
     options.memory_max = 0;
     (void)has_input_changed(input);
     rows.input = merge_open_file(merge, index, &options, &unread);
     if (unread.result == QRES_OK) {
-        result = new_rows_convert(&rows, &merge->fault);
+        result = new_rows_convert(&rows, fault);
     }
     if (result == QRES_OK && rows.is_converted) {
-        result = keep_converted(merge, input, &rows);
-    }
-    if (result == QRES_OK && rows.is_converted &&
-        rows.input->printer.source.kind == SOURCE_TYPED &&
-        !merge_corrects_rows(merge)) {
-        result = merge_notice(
-            merge,
-            "the columns of %.200s are stored as text, like those of the first "
-            "input; to keep their types, list that file first",
-            input->path);
+        result = keep_converted(merge, input, &rows, fault);
+        input->loses_types = rows.input->printer.source.kind == SOURCE_TYPED &&
+                             !merge_corrects_rows(merge);
     }
     new_rows_close(&rows);
     input->was_compared = result == QRES_OK;
     return result;
+}
+
+static void try_conversion(void *context, uint32_t index, uint32_t worker) {
+    const struct merge_job *merge = context;
+
+    (void)worker;
+    (void)convert_input(merge, merge->tried_count + 1 + index,
+                        &(struct fault){0});
+}
+
+int merge_convert_input(struct merge_job *merge, size_t index) {
+    struct merge_input *input = &merge->inputs[index];
+    size_t count = merge->input_count - 1 - merge->tried_count;
+
+    /* A probe compares stored files, and counts on their row numbers. */
+    if (index == 0 || merge_share_of(merge)->is_probe) {
+        return QRES_OK;
+    }
+    if (index == merge->tried_count + 1) {
+        const struct qres_options options = merge->first->options;
+
+        count = count < CONVERTED_INPUTS_MAX ? count : CONVERTED_INPUTS_MAX;
+        dataset_mute(&merge->first->options);
+        qres_threads_run(&merge->pack.crew, try_conversion, merge,
+                         (uint32_t)count);
+        merge->first->options = options;
+        merge->tried_count += count;
+    }
+    /* A failure is repeated here, so that errors come in the inputs' order. */
+    RETURN_IF_ERROR(convert_input(merge, index, &merge->fault));
+    if (!input->loses_types) {
+        return QRES_OK;
+    }
+    input->loses_types = false;
+    return merge_notice(
+        merge,
+        "the columns of %.200s are stored as text, like those of the first "
+        "input; to keep their types, list that file first",
+        input->path);
 }
 
 int merge_open_input(struct merge_job *merge, size_t index,

@@ -85,6 +85,7 @@ struct merge_job {
     struct merge_request request;
     struct merge_input *inputs; /* [input_count] */
     size_t input_count;
+    size_t tried_count;       /* further inputs; see merge_convert_input */
     bool has_listing;         /* a path is a directory or a pattern */
     struct batch_schema keys; /* of partitions; owns the strings of `inputs` */
     struct qres_file *first;

@@ -162,7 +162,10 @@ static int append_all_inputs(struct merge_stage *stage,
     stage->first = stage->table;
     for (size_t i = 1; result == QRES_OK && i < merge->input_count; i++) {
         struct staged_append step = {
-            .job = {.index = known}, .restored = &restored, .text = {.fd = -1}};
+            .job = {.index = known,
+                    .head.defers_last = !merge->inputs[i].is_stored},
+            .restored = &restored,
+            .text = {.fd = -1}};
 
         result = append_to_stage(stage, merge, &step, i);
         known = step.job.index;

@@ -15,6 +15,24 @@
 #include "row_time_choice.h"
 #include "text_shape.h"
 #include "text_time.h"
+#include "thread_pool.h"
+
+/* More would only wait for the one thread that visits their rows. */
+#define STAGE_SLOTS_MAX 4
+
+/* A row group of the stage, which any thread may decode. */
+struct stage_slot {
+    struct text_merge *text; /* NULL until the slot is open */
+    size_t index;
+    struct table_groups groups; /* with the index of text->groups */
+    struct time_rows row_times;
+    struct time_rows counts;     /* by MERGE_COUNT_FORMAT */
+    bool has_counts;             /* for this row group */
+    struct u64_array row_series; /* of the row group; or empty */
+    struct qres_buffer unquoted;
+    struct qres_buffer lines;
+    struct fault fault;
+};
 
 struct text_merge {
     struct merge_job *merge;
@@ -30,18 +48,14 @@ struct text_merge {
     struct qres_buffer fields_note;
     /* A walk over the rows: */
     struct time_columns times;
-    struct time_rows row_times;
-    struct time_rows counts;     /* by MERGE_COUNT_FORMAT */
-    bool has_counts;             /* for this row group */
-    struct u64_array row_series; /* of the row group; or empty */
-    struct qres_buffer unquoted;
-    struct qres_buffer lines;
+    struct stage_slot slots[STAGE_SLOTS_MAX];
+    size_t next_index;
+    struct qres_buffer lines; /* scratch */
     merge_visit *visit;
     void *visitor;
     size_t first_input;
     size_t input;
-    uint64_t input_end; /* the row after its last one */
-    uint64_t group_row;
+    uint64_t input_end;       /* the row after its last one */
     struct row_queue visited; /* of the bypass */
     /* The text for the writer: */
     struct qres_table_decoder *decoder; /* NULL: from merge->rows */
@@ -288,8 +302,8 @@ static int keep_input_settings(struct text_merge *text) {
 
 static int add_key_cell(void *context, uint32_t row, uint32_t column,
                         struct qres_cell cell) {
-    struct text_merge *text = context;
-    const struct merge_job *merge = text->merge;
+    struct stage_slot *slot = context;
+    const struct merge_job *merge = slot->text->merge;
     uint32_t key = 0;
 
     if (column == QRES_TABLE_ODD || !merge->is_key[column]) {
@@ -299,25 +313,25 @@ static int add_key_cell(void *context, uint32_t row, uint32_t column,
         key++;
     }
     cell = qres_cell_trim(cell, " \t", " \t\r");
-    RETURN_IF_ERROR(cell_unquote_into(&cell, &text->unquoted));
-    if (cell.size != 0 && cell.text == text->unquoted.data &&
-        text->syntax.how.kind == QRES_REWRITE_JSON) {
-        cell.size = json_token_unescape(cell, text->unquoted.data);
+    RETURN_IF_ERROR(cell_unquote_into(&cell, &slot->unquoted));
+    if (cell.size != 0 && cell.text == slot->unquoted.data &&
+        slot->text->syntax.how.kind == QRES_REWRITE_JSON) {
+        cell.size = json_token_unescape(cell, slot->unquoted.data);
     }
-    text->row_series.items[row] += merge_series_hash_cell(
+    slot->row_series.items[row] += merge_series_hash_cell(
         merge->series, key, merge->first, merge->key_fields.items[key], cell);
     return QRES_OK;
 }
 
-static int read_row_series(struct text_merge *text) {
-    const struct table_restorer *table = &text->groups.table;
+static int read_row_series(struct stage_slot *slot) {
+    const struct table_restorer *table = &slot->groups.table;
     struct qres_table_decoder *decoder = NULL;
     int result;
 
-    text->row_series.count = 0;
-    RETURN_IF_ERROR(ARRAY_PAD(&text->row_series, table->group.rows));
-    result = time_decoder_open(&decoder, &table->dialect, text->merge->is_key,
-                               add_key_cell, text);
+    slot->row_series.count = 0;
+    RETURN_IF_ERROR(ARRAY_PAD(&slot->row_series, table->group.rows));
+    result = time_decoder_open(&decoder, &table->dialect,
+                               slot->text->merge->is_key, add_key_cell, slot);
     if (result == QRES_OK) {
         result = qres_table_decoder_group(decoder, &table->group);
     }
@@ -372,9 +386,11 @@ static int visit_bypassed(struct text_merge *text, int64_t next_row) {
 
 static int visit_stage_line(void *context, uint32_t index,
                             struct qres_cell line, bool is_malformed) {
-    struct text_merge *text = context;
+    const struct stage_slot *slot = context;
+    struct text_merge *text = slot->text;
     const struct merge_job *merge = text->merge;
-    uint64_t number = text->group_row + index;
+    uint64_t number =
+        slot->groups.index.places.items[slot->index].first_row + index;
     struct merge_row row = {.bytes = line, .is_malformed = is_malformed};
 
     RETURN_IF_ERROR(visit_bypassed(text, (int64_t)number));
@@ -393,65 +409,121 @@ static int visit_stage_line(void *context, uint32_t index,
         row.bytes = qres_buffer_view(&text->text);
     }
     row.has_time = text->times.key.count != 0 &&
-                   text->row_times.states[index] == TIME_KNOWN;
+                   slot->row_times.states[index] == TIME_KNOWN;
     if (row.has_time) {
-        row.moment = text->row_times.moments[index];
+        row.moment = slot->row_times.moments[index];
         row.key = qres_moment_utc(&row.moment);
-    } else if (text->has_counts && text->counts.states[index] == TIME_KNOWN) {
-        row.moment = text->counts.moments[index];
+    } else if (slot->has_counts && slot->counts.states[index] == TIME_KNOWN) {
+        row.moment = slot->counts.moments[index];
     }
     row.has_invalid_time =
-        text->has_counts && text->row_times.states[index] == TIME_OTHER;
+        slot->has_counts && slot->row_times.states[index] == TIME_OTHER;
     row.series =
-        index < text->row_series.count ? text->row_series.items[index] : 0;
+        index < slot->row_series.count ? slot->row_series.items[index] : 0;
     return text->visit(text->visitor, &row);
 }
 
-static int read_stage_times(struct text_merge *text) {
-    const struct qres_table_group *group = &text->groups.table.group;
+static int read_stage_times(struct stage_slot *slot) {
+    const struct qres_table_group *group = &slot->groups.table.group;
 
-    RETURN_IF_ERROR(time_rows_read(&text->row_times, group));
-    text->has_counts =
+    RETURN_IF_ERROR(time_rows_read(&slot->row_times, group));
+    slot->has_counts =
         group->rows != 0 &&
-        memchr(text->row_times.states, TIME_OTHER, group->rows) != NULL;
-    if (text->has_counts) {
-        RETURN_IF_ERROR(time_rows_read(&text->counts, group));
+        memchr(slot->row_times.states, TIME_OTHER, group->rows) != NULL;
+    if (slot->has_counts) {
+        RETURN_IF_ERROR(time_rows_read(&slot->counts, group));
     }
-    return text->merge->key_places.count != 0 ? read_row_series(text) : QRES_OK;
+    return slot->text->merge->key_places.count != 0 ? read_row_series(slot)
+                                                    : QRES_OK;
+}
+
+static int open_stage_slot(struct stage_slot *slot, struct text_merge *text) {
+    const struct qres_dialect *dialect = &slot->groups.table.dialect;
+    const struct time_key *key = &text->times.key;
+    const struct time_key count = {{key->columns[0]}, 1, MERGE_COUNT_FORMAT};
+
+    slot->text = text;
+    RETURN_IF_ERROR(table_groups_start(&slot->groups, &text->stage.table,
+                                       &text->merge->first->prior.prior,
+                                       &text->merge->fault));
+    slot->groups.index.places = text->groups.index.places;
+    if (key->count != 0) {
+        RETURN_IF_ERROR(time_rows_open(&slot->counts, dialect, &count));
+        RETURN_IF_ERROR(time_rows_open(&slot->row_times, dialect, key));
+        slot->row_times.extrapolates = !text->times.is_given;
+    }
+    return QRES_OK;
+}
+
+static int take_stage_group(void *context, uint32_t number, bool *more) {
+    struct text_merge *text = context;
+    struct stage_slot *slot = &text->slots[number];
+
+    slot->index = text->next_index++;
+    *more = slot->index < text->groups.index.places.count;
+    return *more && slot->text == NULL ? open_stage_slot(slot, text) : QRES_OK;
+}
+
+static void decode_stage_group(void *context, uint32_t number,
+                               uint32_t worker) {
+    struct text_merge *text = context;
+    struct stage_slot *slot = &text->slots[number];
+    struct fault *fault = &slot->fault;
+
+    (void)worker;
+    if (!merge_skips_group(text->merge, slot->index) &&
+        fault_code(fault, table_groups_read(&slot->groups, slot->index, NULL,
+                                            fault)) == QRES_OK &&
+        fault_code(fault, merge_print_lines(&slot->groups, &slot->lines)) ==
+            QRES_OK &&
+        text->times.key.count != 0) {
+        (void)fault_code(fault, read_stage_times(slot));
+    }
+}
+
+static int visit_stage_group(void *context, uint32_t number) {
+    struct text_merge *text = context;
+    struct merge_job *merge = text->merge;
+    struct stage_slot *slot = &text->slots[number];
+    const struct group_index *index = &text->groups.index;
+
+    if (merge_skips_group(merge, slot->index)) {
+        return merge_visit_group(merge, slot->index, text->visit,
+                                 text->visitor);
+    }
+    if (slot->fault.result != QRES_OK) {
+        merge->fault = slot->fault;
+        return merge->fault.result;
+    }
+    RETURN_IF_ERROR(progress_tell(&merge->pack.progress,
+                                  index->places.items[slot->index].first_row,
+                                  index->rows, &merge->fault));
+    return merge_read_lines(&slot->groups, &slot->lines, visit_stage_line,
+                            slot);
 }
 
 static int walk_stage(void *context, size_t first_input, merge_visit *visit,
                       void *visitor) {
     struct text_merge *text = context;
     struct merge_job *merge = text->merge;
-    struct table_groups *groups = &text->groups;
+    const struct group_index *index = &text->groups.index;
+    uint32_t workers = merge->pack.crew.worker_count;
+    const struct qres_pipeline pipeline = {
+        text, workers < STAGE_SLOTS_MAX ? workers + 1 : STAGE_SLOTS_MAX,
+        take_stage_group, decode_stage_group, visit_stage_group};
 
     text->visit = visit;
     text->visitor = visitor;
     text->first_input = first_input;
-    text->input = 0;
+    text->input = text->next_index = 0;
     text->input_end = merge->inputs[0].row_count;
-    for (size_t i = 0; i < groups->index.places.count; i++) {
-        const struct group_place *place = &groups->index.places.items[i];
+    for (size_t i = 0; first_input != 0 && i < index->places.count; i++) {
+        const struct group_place *place = &index->places.items[i];
 
-        text->group_row = place->first_row;
-        if (first_input != 0 && place->first_row + place->group.row_count <=
-                                    merge->inputs[0].row_count) {
-            continue;
-        }
-        if (merge_skips_group(merge, i)) {
-            RETURN_IF_ERROR(merge_visit_group(merge, i, visit, visitor));
-            continue;
-        }
-        RETURN_IF_ERROR(progress_tell(&merge->pack.progress, place->first_row,
-                                      groups->index.rows, &merge->fault));
-        RETURN_IF_ERROR(table_groups_read(groups, i, NULL, &merge->fault));
-        if (text->times.key.count != 0) {
-            RETURN_IF_ERROR(read_stage_times(text));
-        }
-        RETURN_IF_ERROR(
-            merge_read_lines(groups, &text->lines, visit_stage_line, text));
+        text->next_index +=
+            place->first_row + place->group.row_count <= text->input_end;
     }
+    RETURN_IF_ERROR(qres_pipeline_run(&pipeline, merge->threads));
     RETURN_IF_ERROR(visit_bypassed(text, INT64_MAX));
     row_queue_free(&text->stage.bypass.rows);
     text->stage.bypass.rows = text->visited;
@@ -479,6 +551,7 @@ static bool may_copy_text(const struct text_merge *text) {
 static int select_stage_rows(struct text_merge *text) {
     struct merge_source source = {walk_stage, text, &text->times, false};
     struct fault *fault = &text->merge->fault;
+    int result;
 
     if (merge_needs_times(text->merge) && text->groups.index.rows != 0) {
         RETURN_IF_ERROR(time_columns_guess(&text->times, &text->groups,
@@ -487,18 +560,19 @@ static int select_stage_rows(struct text_merge *text) {
         RETURN_IF_ERROR(
             time_columns_settle(&text->times, &text->groups, fault));
     }
-    if (text->times.key.count != 0) {
-        const struct time_key count = {
-            {text->times.key.columns[0]}, 1, MERGE_COUNT_FORMAT};
-
-        RETURN_IF_ERROR(
-            time_rows_open(&text->counts, &text->groups.table.dialect, &count));
-        RETURN_IF_ERROR(time_rows_open(
-            &text->row_times, &text->groups.table.dialect, &text->times.key));
-        text->row_times.extrapolates = !text->times.is_given;
-    }
     source.may_copy = may_copy_text(text);
-    return merge_select_rows(text->merge, &source);
+    result = merge_select_rows(text->merge, &source);
+    for (struct stage_slot *slot = text->slots;
+         slot < text->slots + STAGE_SLOTS_MAX; slot++) {
+        slot->groups.index = (struct group_index){0};
+        time_rows_close(&slot->row_times);
+        time_rows_close(&slot->counts);
+        table_groups_close(&slot->groups);
+        ARRAY_FREE(&slot->row_series);
+        qres_buffer_free(&slot->unquoted);
+        qres_buffer_free(&slot->lines);
+    }
+    return result;
 }
 
 /* ---- writing ------------------------------------------------------------ */
@@ -593,7 +667,7 @@ static int pack_merged_text(void *context, const struct pack_job *wish,
 
 static int pack_kept_notes(struct text_merge *text, struct qres_buffer *out) {
     const struct pack_kept *kept = &text->kept;
-    struct qres_buffer *types = &text->unquoted;
+    struct qres_buffer *types = &text->lines;
     uint8_t time[TIME_NOTE_SIZE];
     uint8_t dialect[DIALECT_NOTE_SIZE];
     size_t size = table_dialect_pack(kept->dialect, dialect);
@@ -759,10 +833,6 @@ int merge_text_tables(struct merge_job *merge) {
     }
     qres_table_decoder_close(text.decoder);
     qres_layout_guard_close(&text.guard);
-    time_rows_close(&text.row_times);
-    time_rows_close(&text.counts);
-    ARRAY_FREE(&text.row_series);
-    qres_buffer_free(&text.unquoted);
     qres_buffer_free(&text.lines);
     table_groups_close(&text.groups);
     rewritten_close(&text.syntax);

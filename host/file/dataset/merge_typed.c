@@ -23,8 +23,8 @@ typedef int typed_merge_step(struct typed_merge *typed);
 
 /* ---- categories --------------------------------------------------------- */
 
-static struct qres_cell bytes_of_value(const struct batch_column *column,
-                                       size_t row) {
+static inline struct qres_cell bytes_of_value(const struct batch_column *column,
+                                              size_t row) {
     const int64_t *ends = column->ends.items;
 
     return column->width != 0
@@ -356,8 +356,8 @@ static int read_typed_inputs(struct typed_merge *typed, size_t first_input,
 /* ---- rows as bytes ------------------------------------------------------ */
 
 /* An unnamed index is packed last, because an update keeps it. */
-static struct batch_column *find_packed_column(const struct typed_merge *typed,
-                                               uint32_t position) {
+static inline struct batch_column *
+find_packed_column(const struct typed_merge *typed, uint32_t position) {
     uint32_t at = position < typed->row_numbers ? position : position + 1;
 
     return &typed->columns
@@ -375,21 +375,30 @@ static size_t measure_row_number(const struct typed_merge *typed, size_t row) {
     return last->marks.data[row] != 0 ? 1 + last->width : 1;
 }
 
-/* For each column a varint, 0 for null or else 1 + the size, and the value. */
-static int pack_merged_row(struct typed_merge *typed, size_t row) {
-    struct qres_buffer *out = &typed->record;
+/*
+ * For each column a varint, 0 for null or else 1 + the size, and the value.
+ * typed->record must have room for them.
+ */
+static struct qres_cell pack_merged_row(struct typed_merge *typed, size_t row) {
+    uint8_t *const start = typed->record.data;
+    uint8_t *at = start;
 
-    out->size = 0;
     for (uint32_t i = 0; i < typed->columns.count; i++) {
         const struct batch_column *column = find_packed_column(typed, i);
         const struct qres_cell value = bytes_of_value(column, row);
-        bool is_null = column->marks.data[row] == 0;
+        size_t size = column->marks.data[row] != 0 ? value.size : 0;
+        size_t tag = size + (column->marks.data[row] != 0);
 
-        RETURN_IF_ERROR(qres_buffer_varint(out, is_null ? 0 : value.size + 1));
-        RETURN_IF_ERROR(
-            qres_buffer_put(out, value.text, is_null ? 0 : value.size));
+        for (; tag >= 0x80; tag >>= 7) {
+            *at++ = (uint8_t)(tag | 0x80);
+        }
+        *at++ = (uint8_t)tag;
+        if (size != 0) {
+            memcpy(at, value.text, size);
+        }
+        at += size;
     }
-    return QRES_OK;
+    return (struct qres_cell){start, (size_t)(at - start)};
 }
 
 static int unpack_merged_row(struct typed_merge *typed, const uint8_t *bytes,
@@ -458,18 +467,23 @@ static int visit_batch_rows(struct typed_merge *typed) {
     struct typed_times *times = &typed->row_times;
 
     RETURN_IF_ERROR(typed_merge_conform(typed));
+    typed->record.size = 0;
+    for (uint32_t i = 0; i < typed->columns.count; i++) {
+        RETURN_IF_ERROR(qres_buffer_put(&typed->record, NULL,
+                                        QRES_VARINT_MAX +
+                                            typed->columns.of[i].values.size));
+    }
     for (uint32_t i = 0; i < times->key.count; i++) {
         times->types[i] =
             batch_schema_type(&typed->schema, times->key.columns[i]);
         times->cells[i] = typed->columns.cells[times->key.columns[i]];
     }
     for (uint32_t i = 0; i < typed->values->batch.row_count; i++) {
-        struct merge_row row = {.input = typed->input};
+        struct merge_row row = {.bytes = pack_merged_row(typed, i),
+                                .ignored_size = measure_row_number(typed, i),
+                                .series = identify_typed_series(typed, i),
+                                .input = typed->input};
 
-        RETURN_IF_ERROR(pack_merged_row(typed, i));
-        row.bytes = (struct qres_cell){typed->record.data, typed->record.size};
-        row.ignored_size = measure_row_number(typed, i);
-        row.series = identify_typed_series(typed, i);
         if (times->key.count != 0) {
             enum time_state state =
                 typed_cells_time(times->key.format, times->types, times->cells,
