@@ -5,6 +5,7 @@
  */
 #include "made_table.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "qres-merge.h"
@@ -105,12 +106,53 @@ static void invalid_arguments_are_refused(void **state) {
     (void)remove_path(state);
 }
 
+/* Returns the size of a file of two row groups and a half. */
+static size_t write_in_pieces(uint64_t threads, uint8_t *bytes, size_t size) {
+    const struct qres_field field = {.name = "v", .kind = QRES_I64};
+    const struct qres_plan plan = {&field, 1, QRES_REPLACE, .level = "quick"};
+    const struct qres_options options = {.threads = threads};
+    struct qres_appender *appender = NULL;
+    int64_t values[1000];
+    const struct qres_cells cells = {.values = values};
+    FILE *file;
+
+    assert_int_equal(qres_appender_open(&appender, path, &plan, &options, NULL),
+                     QRES_OK);
+    for (int64_t row = 0; row < 160000; row++) {
+        values[row % 1000] = row / 7;
+        if (row % 1000 == 999) {
+            assert_int_equal(qres_appender_push(appender, &cells, 1000, NULL),
+                             QRES_OK);
+        }
+    }
+    assert_int_equal(qres_appender_finish(appender, NULL), QRES_OK);
+    qres_appender_close(appender);
+    file = fopen(path, "rb");
+    assert_non_null(file);
+    size = fread(bytes, 1, size, file);
+    (void)fclose(file);
+    return size;
+}
+
+static void threads_encode_gathered_rows_alike(void **state) {
+    static uint8_t bytes[2][1 << 18];
+    size_t size;
+
+    (void)make_path(state);
+    size = write_in_pieces(0, bytes[0], sizeof bytes[0]);
+    assert_in_range(size, 1, sizeof bytes[0] - 1);
+    assert_int_equal(write_in_pieces(2, bytes[1], sizeof bytes[1]), size);
+    assert_memory_equal(bytes[0], bytes[1], size);
+    (void)remove_path(state);
+}
+
 int main(void) {
     static struct rows rows;
 
     ROWS_TEST(&rows, logged_rows_get_new_columns_and_are_sorted);
     ROWS_TEST(&rows, a_later_time_column_is_reported);
     ROWS_TEST(&rows, invalid_arguments_are_refused);
+    ROWS_TEST(&rows, threads_encode_gathered_rows_alike);
     /* A second writer is expected to fail. */
     (void)setenv("QRES_LOCK_WAIT", "0", 1);
     return rows_run("host_merge", &rows);

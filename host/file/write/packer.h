@@ -304,6 +304,9 @@ struct typed_packer {
     size_t pending_size;          /* bytes of their strings */
     struct typed_page_work work;
     struct qres_buffer side;
+    struct qres_ahead *encoding; /* a thread with the last row group; or NULL */
+    uint32_t last_rows;          /* of that group */
+    int last_result;
     uint64_t rows;      /* encoded so far */
     uint64_t row_total; /* of the whole table, if it is known; or 0 */
 };

@@ -15,11 +15,16 @@
 #include "packer.h"
 #include "quantum.h"
 #include "row_time_choice.h"
+#include "thread_pool.h"
 #include "typed_table.h"
+
 /* A row group ends early when its strings reach this size. */
 #define GROUP_STRINGS_SIZE ((size_t)1 << 23)
 /* So that the pages of a row group fit into a chunk. */
 #define GROUP_NUMBERS_SIZE ((size_t)28 << 20)
+
+/* Fewer cells are not worth starting a thread. */
+#define BACKGROUND_CELLS_MIN 32768
 
 #define UNIX_TIME_MIN 631152000.0
 #define UNIX_TIME_END 4102444800.0
@@ -51,7 +56,6 @@ int typed_packer_open(struct typed_packer *packer, const struct pack_job *job,
                       const struct batch_schema *schema, struct fault *fault) {
     struct qres_schema names = {.column_count = schema->count};
     size_t count = schema->count;
-    int result;
 
     packer->job = *job;
     packer->schema = schema;
@@ -76,10 +80,9 @@ int typed_packer_open(struct typed_packer *packer, const struct pack_job *job,
     packer->columns[count].type = QRES_TYPE_BYTES;
     packer->group_rows = choose_group_rows(packer);
     names.columns = packer->columns;
-    result = bounds_read(&packer->bounds, &job->choice, &names, fault);
-    return result == QRES_OK ? time_key_parse(&packer->time, &job->time, &names,
-                                              schema->count, fault)
-                             : result;
+    RETURN_IF_ERROR(bounds_read(&packer->bounds, &job->choice, &names, fault));
+    return time_key_parse(&packer->time, &job->time, &names, schema->count,
+                          fault);
 }
 
 /* Whether a value counts seconds, or thousandths of them, from 1990 to 2100. */
@@ -163,7 +166,6 @@ static int choose_quantum(struct typed_packer *packer, uint32_t column,
         .type = batch_page_type(storage->type.kind),
         .bound = packer->bounds.absolute[column],
         .level = packer->job.level};
-    int result;
 
     if (goal.bound == 0 ||
         (time_key_has(&packer->time, column) &&
@@ -173,16 +175,14 @@ static int choose_quantum(struct typed_packer *packer, uint32_t column,
          is_spared(packer, column, slice))) {
         return QRES_OK;
     }
-    result = typed_page_fill(&packer->work, column, storage, slice, cells,
-                             &packer->side);
-    if (result == QRES_OK) {
-        result = qres_quantum_init(quantum, &goal, cells, slice->count);
-    }
-    if (result == QRES_OK && quantum->front.step != 0) {
+    RETURN_IF_ERROR(typed_page_fill(&packer->work, column, storage, slice,
+                                    cells, &packer->side));
+    RETURN_IF_ERROR(qres_quantum_init(quantum, &goal, cells, slice->count));
+    if (quantum->front.step != 0) {
         packer->columns[column].front = quantum->front;
         raise_stored_bound(packer, column, goal.bound);
     }
-    return result;
+    return QRES_OK;
 }
 
 /* With more rows, the default level usually writes quick pages too. */
@@ -372,61 +372,77 @@ static int begin_chunks(struct typed_packer *packer,
 
 /* ---- row groups --------------------------------------------------------- */
 
-static int encode_typed_group(struct typed_packer *packer,
-                              const struct typed_slice *rows,
-                              struct fault *fault) {
-    uint32_t count = packer->schema->count;
-    int result = packer->packer.memory == NULL
-                     ? begin_chunks(packer, rows, fault)
-                     : QRES_OK;
-    struct qres_encoder *encoder = packer->packer.encoder;
+static bool commit_group(void *context, uint32_t slot) {
+    struct typed_packer *packer = context;
 
-    packer->side.size = 0;
-    for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
-        struct typed_slice slice = {&rows->cells[i], rows->first, rows->count};
-        int64_t *cells = qres_encoder_cells(encoder, i);
-
-        qres_encoder_mark_text(encoder, i,
-                               packer->storage[i].type.kind == QRES_TEXT);
-        result = typed_page_fill(&packer->work, i, &packer->storage[i], &slice,
-                                 cells, &packer->side);
-        if (result == QRES_OK) {
-            qres_quantum_look(&packer->quanta[i], cells, slice.count);
-            qres_quantum_round_cells(&packer->quanta[i], cells, slice.count);
-        }
-    }
-    if (result == QRES_OK) {
-        result = qres_encoder_blob(encoder, count, packer->side.data,
-                                   packer->side.size);
-    }
-    if (result == QRES_OK) {
-        result = qres_encoder_commit(encoder, rows->count);
-    }
-    if (result == QRES_OK) {
-        packer->rows += rows->count;
-        result = packer_drain(&packer->packer, fault);
-    }
-    return result == QRES_OK
-               ? progress_tell(&packer->job.progress, packer->rows, 0, fault)
-               : result;
+    (void)slot;
+    packer->last_result =
+        qres_encoder_commit(packer->packer.encoder, packer->last_rows);
+    return false;
 }
 
-static int encode_pending(struct typed_packer *packer, struct fault *fault) {
+/* Writes the last row group, unless that has been done. */
+static int await_group(struct typed_packer *packer, struct fault *fault) {
+    if (NATIVE_ONLY(packer->encoding != NULL)) {
+        (void)qres_ahead_take(packer->encoding);
+        qres_ahead_close(packer->encoding);
+        packer->encoding = NULL;
+    }
+    RETURN_IF_ERROR(packer->last_result);
+    return packer_drain(&packer->packer, fault);
+}
+
+/* With `may_lag`, a thread may encode it while the caller gathers more rows. */
+static int encode_typed_group(struct typed_packer *packer,
+                              const struct typed_slice *rows, bool may_lag,
+                              struct fault *fault) {
+    uint32_t count = packer->schema->count;
+
+    RETURN_IF_ERROR(packer->packer.memory == NULL
+                        ? begin_chunks(packer, rows, fault)
+                        : await_group(packer, fault));
+    packer->side.size = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        struct typed_slice slice = {&rows->cells[i], rows->first, rows->count};
+        int64_t *cells = qres_encoder_cells(packer->packer.encoder, i);
+
+        qres_encoder_mark_text(packer->packer.encoder, i,
+                               packer->storage[i].type.kind == QRES_TEXT);
+        RETURN_IF_ERROR(typed_page_fill(&packer->work, i, &packer->storage[i],
+                                        &slice, cells, &packer->side));
+        qres_quantum_look(&packer->quanta[i], cells, slice.count);
+        qres_quantum_round_cells(&packer->quanta[i], cells, slice.count);
+    }
+    RETURN_IF_ERROR(qres_encoder_blob(packer->packer.encoder, count,
+                                      packer->side.data, packer->side.size));
+    packer->last_rows = rows->count;
+    packer->rows += rows->count;
+    if (!NATIVE_ONLY(may_lag && packer->job.crew.worker_count > 1 &&
+                     rows->count * count >= BACKGROUND_CELLS_MIN) ||
+        qres_ahead_open(&packer->encoding, 1, commit_group, packer) !=
+            QRES_OK) {
+        (void)commit_group(packer, 0);
+        RETURN_IF_ERROR(await_group(packer, fault));
+    }
+    return progress_tell(&packer->job.progress, packer->rows, 0, fault);
+}
+
+static int encode_pending(struct typed_packer *packer, bool may_lag,
+                          struct fault *fault) {
     struct batch_columns *pending = &packer->pending;
     const struct typed_slice rows = {pending->cells, 0,
                                      (uint32_t)batch_column_rows(pending->of)};
-    int result = batch_columns_lend(pending, rows.count);
 
-    if (result == QRES_OK && rows.count != 0) {
-        result = encode_typed_group(packer, &rows, fault);
-    } else if (result == QRES_OK && packer->packer.memory == NULL) {
-        result = begin_chunks(packer, &rows, fault);
+    RETURN_IF_ERROR(batch_columns_lend(pending, rows.count));
+    if (rows.count != 0) {
+        RETURN_IF_ERROR(encode_typed_group(packer, &rows, may_lag, fault));
+    } else {
+        RETURN_IF_ERROR(packer->packer.memory == NULL
+                            ? begin_chunks(packer, &rows, fault)
+                            : await_group(packer, fault));
     }
     packer->pending_size = 0;
-    return result == QRES_OK
-               ? batch_columns_reset(pending, packer->schema->fields,
-                                     pending->count)
-               : result;
+    return batch_columns_reset(pending, packer->schema->fields, pending->count);
 }
 
 /*
@@ -483,7 +499,7 @@ int typed_packer_push(struct typed_packer *packer,
             NATIVE_ONLY(packer->rows + held + rows.count == packer->row_total);
         if (is_full && held == 0) {
             packer->pending_size = 0;
-            result = encode_typed_group(packer, &rows, fault);
+            result = encode_typed_group(packer, &rows, false, fault);
             continue;
         }
         for (uint32_t i = 0; i < pending->count && result == QRES_OK; i++) {
@@ -491,14 +507,14 @@ int typed_packer_push(struct typed_packer *packer,
                                          rows.first, rows.count);
         }
         if (result == QRES_OK && is_full) {
-            result = encode_pending(packer, fault);
+            result = encode_pending(packer, true, fault);
         }
     }
     return fault_code(fault, result);
 }
 
 int typed_packer_flush(struct typed_packer *packer, struct fault *fault) {
-    return fault_code(fault, encode_pending(packer, fault));
+    return fault_code(fault, encode_pending(packer, false, fault));
 }
 
 /* ---- the end ------------------------------------------------------------ */
@@ -535,27 +551,20 @@ int typed_packer_notes(const struct typed_packer *packer,
 
 int typed_packer_finish(struct typed_packer *packer, struct pack_counts *counts,
                         struct fault *fault) {
-    int result;
-
     packer->row_total = packer->rows + batch_column_rows(packer->pending.of);
-    result = encode_pending(packer, fault);
+    RETURN_IF_ERROR(typed_packer_flush(packer, fault));
     memcpy(counts->time_warning, packer->time_warning,
            sizeof packer->time_warning);
-    if (result == QRES_OK) {
-        result = typed_packer_notes(packer, &packer->packer.trailer);
-    }
-    if (result == QRES_OK) {
-        counts->mended = 0;
-        result = packer_finish(&packer->packer, counts, fault);
-    }
-    if (result == QRES_OK) {
-        counts->rows = packer->rows;
-        counts->columns = packer->schema->count;
-    }
-    return fault_code(fault, result);
+    RETURN_IF_ERROR(
+        fault_code(fault, typed_packer_notes(packer, &packer->packer.trailer)));
+    counts->mended = 0;
+    counts->rows = packer->rows;
+    counts->columns = packer->schema->count;
+    return fault_code(fault, packer_finish(&packer->packer, counts, fault));
 }
 
 void typed_packer_close(struct typed_packer *packer) {
+    qres_ahead_close(packer->encoding);
     packer_close(&packer->packer);
     bounds_close(&packer->bounds);
     batch_columns_free(&packer->pending);
