@@ -58,23 +58,19 @@ struct appending {
 
 static int open_file(struct appending *task, const char *path,
                      struct fault *fault) {
-    int result = fold_lock_end(path, &task->lock, fault);
-
-    if (result == QRES_OK) {
-        result = input_open(&task->file, path, fault);
-    }
-    if (result == QRES_OK) {
-        task->job.head.defers_last = true;
-        result = append_job_open(&task->job, &task->file, task->prior, fault);
-    }
+    RETURN_IF_ERROR(fold_lock_end(path, &task->lock, fault));
+    RETURN_IF_ERROR(input_open(&task->file, path, fault));
+    task->job.head.defers_last = true;
+    RETURN_IF_ERROR(
+        append_job_open(&task->job, &task->file, task->prior, fault));
     /* An append that was killed leaves an earlier END; anything else is cut. */
-    if (result == QRES_OK && !task->job.index.is_complete &&
-        !task->job.index.is_appended && !task->options->force) {
+    if (!task->job.index.is_complete && !task->job.index.is_appended &&
+        !task->options->force) {
         return fault_at(fault, QRES_E_END, task->job.index.end,
                         "truncated file; restore it from a backup, or append "
                         "to its intact rows with --force");
     }
-    return result;
+    return QRES_OK;
 }
 
 /* ---- the new rows ------------------------------------------------------- */

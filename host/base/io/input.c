@@ -116,18 +116,16 @@ int input_peek(struct input *input, uint8_t *out, size_t *got,
 int input_read(struct input *input, void *out, size_t size, size_t *got,
                struct fault *fault) {
     size_t held = input->held_size < size ? input->held_size : size;
-    int result;
 
     memcpy(out, input->held, held);
     input->held_size = (uint8_t)(input->held_size - held);
     memmove(input->held, input->held + held, input->held_size);
-    result = input_read_at(input, input->offset + held, (uint8_t *)out + held,
-                           size - held, got, fault);
-    if (result == QRES_OK) {
-        *got += held;
-        input->offset += *got;
-    }
-    return result;
+    RETURN_IF_ERROR(input_read_at(input, input->offset + held,
+                                  (uint8_t *)out + held, size - held, got,
+                                  fault));
+    *got += held;
+    input->offset += *got;
+    return QRES_OK;
 }
 
 void input_seek(struct input *input, uint64_t offset) {

@@ -186,15 +186,12 @@ void appender_convert_rows(struct qres_appender *appender) {
 
 int appender_begin(struct qres_appender *appender, uint8_t kind,
                    uint8_t head_lines, struct fault *fault) {
-    int result = appender_fold(appender, true, fault);
-
-    if (result == QRES_OK) {
-        appender->kind = kind;
-        appender->head_lines = head_lines;
-        appender->fits = false;
-        appender->is_pushed = false;
-    }
-    return result;
+    RETURN_IF_ERROR(appender_fold(appender, true, fault));
+    appender->kind = kind;
+    appender->head_lines = head_lines;
+    appender->fits = false;
+    appender->is_pushed = false;
+    return QRES_OK;
 }
 
 int appender_head(struct qres_appender *appender, struct qres_cell head,
@@ -277,24 +274,21 @@ static int take_options(struct qres_appender *appender,
                         struct fault *fault) {
     struct pack_job *wish = &appender->wish;
     uint32_t threads;
-    int result = check_later(
-        options->later, sizeof options->later / sizeof *options->later, fault);
 
-    if (result == QRES_OK && (options->bytes != NULL || options->read != NULL ||
-                              options->arrow != NULL)) {
-        result = fault_set(
+    RETURN_IF_ERROR(check_later(
+        options->later, sizeof options->later / sizeof *options->later, fault));
+    if (options->bytes != NULL || options->read != NULL ||
+        options->arrow != NULL) {
+        return fault_set(
             fault, QRES_E_ARG,
             "options: bytes, read and arrow must be NULL when writing");
     }
-    if (result == QRES_OK) {
-        result = copy_text(&appender->time, options->time, fault);
-    }
-    if (result == QRES_OK) {
-        result = copy_text(&appender->time_format, options->time_format, fault);
-    }
-    if (result == QRES_OK && options->prior != NULL) {
-        result = fault_set(fault, QRES_E_ARG,
-                           "options: prior applies only to reading");
+    RETURN_IF_ERROR(copy_text(&appender->time, options->time, fault));
+    RETURN_IF_ERROR(
+        copy_text(&appender->time_format, options->time_format, fault));
+    if (options->prior != NULL) {
+        return fault_set(fault, QRES_E_ARG,
+                         "options: prior applies only to reading");
     }
     wish->time.columns = appender->time;
     wish->time.format = appender->time_format;
@@ -304,55 +298,48 @@ static int take_options(struct qres_appender *appender,
     threads = options->threads < QRES_WORKERS_MAX
                   ? (uint32_t)options->threads + 1
                   : QRES_WORKERS_MAX;
-    if (result == QRES_OK && threads > 1 &&
+    if (threads > 1 &&
         qres_threads_open(&appender->threads, threads) != QRES_OK) {
-        result = fault_set(fault, QRES_E_MEMORY, "out of memory");
+        return fault_memory(fault);
     }
     wish->crew = qres_threads_crew(appender->threads);
-    return result;
+    return QRES_OK;
 }
 
 static int take_plan(struct qres_appender *appender,
                      const struct qres_plan *plan, struct fault *fault) {
     struct pack_job *wish = &appender->wish;
-    int result = check_later(plan->later,
-                             sizeof plan->later / sizeof *plan->later, fault);
 
-    if (result == QRES_OK && plan->mode > QRES_APPEND) {
-        result = fault_set(fault, QRES_E_ARG, "plan: invalid mode %llu",
-                           (unsigned long long)plan->mode);
+    RETURN_IF_ERROR(check_later(
+        plan->later, sizeof plan->later / sizeof *plan->later, fault));
+    if (plan->mode > QRES_APPEND) {
+        return fault_set(fault, QRES_E_ARG, "plan: invalid mode %llu",
+                         (unsigned long long)plan->mode);
     }
-    if (result == QRES_OK) {
-        result = level_choose(plan->level, &wish->level, fault);
-    }
-    if (result == QRES_OK) {
-        result = copy_text(&appender->max_error, plan->max_error, fault);
-    }
-    if (result == QRES_OK && plan->note != NULL &&
+    RETURN_IF_ERROR(level_choose(plan->level, &wish->level, fault));
+    RETURN_IF_ERROR(copy_text(&appender->max_error, plan->max_error, fault));
+    if (plan->note != NULL &&
         (plan->fields == NULL || plan->mode == QRES_APPEND)) {
-        result = fault_set(
+        return fault_set(
             fault, QRES_E_ARG,
             "plan: note requires fields and cannot be set when appending");
     }
-    if (result == QRES_OK && plan->note != NULL &&
-        strlen(plan->note) > TYPED_EXTRAS_MAX) {
-        result = fault_set(
+    if (plan->note != NULL && strlen(plan->note) > TYPED_EXTRAS_MAX) {
+        return fault_set(
             fault, QRES_E_LIMIT,
             "plan: note has %zu bytes, which exceeds the limit of %zu",
             strlen(plan->note), TYPED_EXTRAS_MAX);
     }
-    if (result == QRES_OK && plan->source != NULL) {
-        result =
-            fault_set(fault, QRES_E_ARG,
-                      "plan: source is not supported yet and must be NULL");
+    if (plan->source != NULL) {
+        return fault_set(fault, QRES_E_ARG,
+                         "plan: source is not supported yet and must be NULL");
     }
-    if (result == QRES_OK && (plan->fields != NULL || plan->field_count != 0)) {
-        result = batch_schema_copy(&appender->plan, plan->fields, NULL,
-                                   plan->field_count, plan->note, fault);
+    if (plan->fields != NULL || plan->field_count != 0) {
+        RETURN_IF_ERROR(batch_schema_copy(&appender->plan, plan->fields, NULL,
+                                          plan->field_count, plan->note,
+                                          fault));
     }
-    if (result == QRES_OK) {
-        result = typed_schema_check(&appender->plan, fault);
-    }
+    RETURN_IF_ERROR(typed_schema_check(&appender->plan, fault));
     for (uint32_t i = 0; i < appender->plan.count; i++) {
         struct qres_field *field = &appender->plan.fields[i];
 
@@ -366,7 +353,7 @@ static int take_plan(struct qres_appender *appender,
     wish->choice.field_count = appender->plan.count;
     appender->mode = plan->mode;
     appender->kind = ROWS_WITH_HEAD;
-    return result;
+    return QRES_OK;
 }
 
 /* ---- opening ------------------------------------------------------------ */
@@ -392,7 +379,7 @@ static int check_target_level(const struct qres_appender *appender,
 
 static int open_target(struct qres_appender *appender, struct fault *fault) {
     const char *path = appender->path;
-    int result;
+    bool replaces = appender->mode == QRES_REPLACE;
 
     if (strcmp(path, "-") == 0) {
         return fault_set(
@@ -407,28 +394,18 @@ static int open_target(struct qres_appender *appender, struct fault *fault) {
     }
     if (appender->mode == QRES_APPEND) {
         RETURN_IF_ERROR(check_target_level(appender, fault));
-        result = copy_text(&appender->target, path, fault);
-        if (result == QRES_OK) {
-            result = fold_await(path, &appender->tail, fault);
-        }
-        return result == QRES_OK
-                   ? fold_recover(path, &appender->tail, &appender->wish, fault)
-                   : result;
+        RETURN_IF_ERROR(copy_text(&appender->target, path, fault));
+        RETURN_IF_ERROR(fold_await(path, &appender->tail, fault));
+        return fold_recover(path, &appender->tail, &appender->wish, fault);
     }
-    result = row_tail_claim(&appender->tail, path,
-                            appender->mode == QRES_REPLACE, fault);
-    if (result == QRES_OK) {
-        result = output_open(&appender->out, path,
-                             appender->mode == QRES_REPLACE, fault);
-    }
-    if (result == QRES_OK && appender->out.temporary == NULL) {
-        result = fault_set(
+    RETURN_IF_ERROR(row_tail_claim(&appender->tail, path, replaces, fault));
+    RETURN_IF_ERROR(output_open(&appender->out, path, replaces, fault));
+    if (appender->out.temporary == NULL) {
+        return fault_set(
             fault, QRES_E_ARG,
             "not a regular file; pipes and devices are not supported here");
     }
-    return result == QRES_OK
-               ? copy_text(&appender->target, appender->out.temporary, fault)
-               : result;
+    return copy_text(&appender->target, appender->out.temporary, fault);
 }
 
 static void warn_of_other_time(const struct qres_appender *appender,

@@ -129,13 +129,11 @@ static int fit_batch(struct qres_appender *appender,
 
 static int begin_table(struct qres_appender *appender,
                        const struct batch_schema *given, struct fault *fault) {
-    int result;
-
     batch_schema_free(&appender->table);
-    result = batch_schema_copy(&appender->table, given->fields, given->types,
-                               given->count, given->note, fault);
-    return result == QRES_OK ? typed_schema_check(&appender->table, fault)
-                             : result;
+    RETURN_IF_ERROR(batch_schema_copy(&appender->table, given->fields,
+                                      given->types, given->count, given->note,
+                                      fault));
+    return typed_schema_check(&appender->table, fault);
 }
 
 static bool table_matches_plan(const struct qres_appender *appender) {
@@ -284,11 +282,10 @@ int appender_put_batch(struct qres_appender *appender,
                        const struct qres_batch *batch, bool is_check,
                        struct fault *fault) {
     struct qres_batch converted = *batch;
-    int result = batch_check_cells(given, batch, appender->pushed,
-                                   TYPED_STRINGS_MAX, fault);
 
     QRES_ASSERT(appender->found != TARGET_OTHER);
-    RETURN_IF_ERROR(result);
+    RETURN_IF_ERROR(batch_check_cells(given, batch, appender->pushed,
+                                      TYPED_STRINGS_MAX, fault));
     if (!is_check && can_gather(appender, given, batch)) {
         return fault_code(fault, gather_batch(appender, batch));
     }
@@ -297,12 +294,10 @@ int appender_put_batch(struct qres_appender *appender,
                                                   fault);
     }
     if (given != &appender->plan) {
-        result = convert_batch(appender, NULL, given, batch, fault);
+        RETURN_IF_ERROR(convert_batch(appender, NULL, given, batch, fault));
         converted.cells = appender->converted.cells;
     }
-    return result == QRES_OK && !is_check
-               ? pack_directly(appender, &converted, fault)
-               : result;
+    return is_check ? QRES_OK : pack_directly(appender, &converted, fault);
 }
 
 /* ---- public functions --------------------------------------------------- */

@@ -329,17 +329,15 @@ static void count_head_lines(struct arrival *arrival,
 static int copy_text_rows(struct arrival *arrival, const struct qres_rows *rows,
                           const struct qres_selection *selection,
                           struct qres_error *error) {
-    int result;
-
     if (arrival->appender->found == TARGET_NONE &&
         arrival->appender->text.size == 0) {
         arrival->appender->wish.quotes_strings =
             rows->printer.is_json || rows->printer.table.dialect.quotes_strings;
     }
     count_head_lines(arrival, rows);
-    result = qres_file_export(rows->file, selection, QRES_SOURCE_TEXT, take,
-                              arrival, error);
-    return result == QRES_OK ? hand_on(arrival, true) : result;
+    RETURN_IF_ERROR(qres_file_export(rows->file, selection, QRES_SOURCE_TEXT,
+                                     take, arrival, error));
+    return hand_on(arrival, true);
 }
 
 static int pass_file(struct arrival *arrival, const struct qres_file *file,

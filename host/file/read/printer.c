@@ -461,7 +461,6 @@ static bool copy_known_index(struct printer *printer) {
 /* The end of a typed table has its final types, note and categories. */
 static int read_logical_schema(struct printer *printer, struct fault *fault) {
     const struct input *in = printer->job->in;
-    int result;
 
     printer->column_count = printer->source.kind == SOURCE_CSV
                                 ? printer->reader.schema.column_count - 1
@@ -469,13 +468,11 @@ static int read_logical_schema(struct printer *printer, struct fault *fault) {
     if (printer->source.kind != SOURCE_TYPED || !in->can_seek) {
         return QRES_OK;
     }
-    result = NATIVE_ONLY(copy_known_index(printer))
-                 ? QRES_OK
-                 : group_index_read(&printer->index, in, GROUP_INDEX_NO_COLUMN,
-                                    fault);
-    return result == QRES_OK ? typed_table_finalize(&printer->typed, in,
-                                                    &printer->index, fault)
-                             : result;
+    RETURN_IF_ERROR(NATIVE_ONLY(copy_known_index(printer))
+                        ? QRES_OK
+                        : group_index_read(&printer->index, in,
+                                           GROUP_INDEX_NO_COLUMN, fault));
+    return typed_table_finalize(&printer->typed, in, &printer->index, fault);
 }
 
 static int read_needed_index(struct printer *printer, struct fault *fault) {

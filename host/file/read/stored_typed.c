@@ -57,29 +57,22 @@ static int verify_typed_group(const struct stored_walk *walk,
 
 static int open_typed(struct restorer *restorer, struct fault *fault) {
     struct format_writer *writer = &restorer->export.writer;
-    int result;
 
     writer->format = &csv_format;
     writer->out = restorer->job->out;
     writer->fault = fault;
-    result = typed_export_open(&restorer->export, &restorer->typed, NULL,
-                               restorer->typed.schema.count);
-    return result == QRES_OK ? fault_code(fault, csv_format.begin(writer))
-                             : result;
+    RETURN_IF_ERROR(typed_export_open(&restorer->export, &restorer->typed, NULL,
+                                      restorer->typed.schema.count));
+    return fault_code(fault, csv_format.begin(writer));
 }
 
 static int restore_typed(struct restorer *restorer, struct fault *fault) {
-    int result = typed_table_group(&restorer->typed, &restorer->reader,
-                                   &restorer->chunk, fault);
-
-    if (result == QRES_OK) {
-        result = typed_export_group(&restorer->export, &restorer->typed,
-                                    &restorer->reader, NULL);
-    }
-    if (result == QRES_OK) {
-        restorer->counts->rows += restorer->typed.rows;
-    }
-    return result;
+    RETURN_IF_ERROR(typed_table_group(&restorer->typed, &restorer->reader,
+                                      &restorer->chunk, fault));
+    RETURN_IF_ERROR(typed_export_group(&restorer->export, &restorer->typed,
+                                       &restorer->reader, NULL));
+    restorer->counts->rows += restorer->typed.rows;
+    return QRES_OK;
 }
 
 const struct stored_kind stored_typed = {

@@ -99,30 +99,21 @@ static int write_text(void *context, const uint8_t *text, size_t size) {
 
 static int open_worker(struct worker *worker, const struct file_reader *reader,
                        struct fault *fault) {
-    int result;
-
     file_reader_share(&worker->reader, reader);
-    result = table_restorer_schema(&worker->table, &worker->reader, fault);
-    if (result == QRES_OK) {
-        result = qres_table_decoder_open(
-            &worker->decoder, &worker->table.dialect, write_text, worker);
-    }
-    if (result == QRES_OK) {
-        qres_table_decoder_skip_head(worker->decoder);
-    }
-    return result;
+    RETURN_IF_ERROR(
+        table_restorer_schema(&worker->table, &worker->reader, fault));
+    RETURN_IF_ERROR(qres_table_decoder_open(
+        &worker->decoder, &worker->table.dialect, write_text, worker));
+    qres_table_decoder_skip_head(worker->decoder);
+    return QRES_OK;
 }
 
 static int spell_group(struct worker *worker, struct slot *slot) {
-    int result = table_restorer_group(&worker->table, &worker->reader,
-                                      &slot->chunk, NULL, &slot->fault);
-
-    if (result == QRES_OK) {
-        slot->rows = worker->table.group.rows;
-        result = table_restorer_write(&worker->table, worker->decoder,
-                                      &slot->chunk, &slot->fault);
-    }
-    return result;
+    RETURN_IF_ERROR(table_restorer_group(&worker->table, &worker->reader,
+                                         &slot->chunk, NULL, &slot->fault));
+    slot->rows = worker->table.group.rows;
+    return table_restorer_write(&worker->table, worker->decoder, &slot->chunk,
+                                &slot->fault);
 }
 
 static void work_at_group(void *context, uint32_t index, uint32_t number) {

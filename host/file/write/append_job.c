@@ -141,15 +141,11 @@ static int find_level(struct append_job *job, size_t index,
     const struct group_place *place = &job->index.places.items[index];
     struct file_chunk chunk;
     struct file_group group;
-    int result;
 
     file_reader_seek(&job->reader, place->group.offset);
-    result = file_reader_next(&job->reader, &chunk, fault);
-    if (result == QRES_OK) {
-        result = file_reader_group(&job->reader, &chunk, &group, fault);
-    }
-    for (uint32_t i = 0;
-         result == QRES_OK && i < job->reader.schema.column_count; i++) {
+    RETURN_IF_ERROR(file_reader_next(&job->reader, &chunk, fault));
+    RETURN_IF_ERROR(file_reader_group(&job->reader, &chunk, &group, fault));
+    for (uint32_t i = 0; i < job->reader.schema.column_count; i++) {
         struct file_page page;
 
         file_group_page(&group, &page);
@@ -163,77 +159,57 @@ static int find_level(struct append_job *job, size_t index,
             job->level = QRES_LEVEL_ARCHIVE;
         }
     }
-    return result;
+    return QRES_OK;
 }
 
 static int look_at_end(struct append_job *job, struct input *file,
                        const struct qres_prior *prior, struct fault *fault) {
-    uint64_t last = job->index.places.count != 0
-                        ? job->index.places.items[job->index.places.count - 1]
-                              .group.schema_offset
-                        : job->index.schema_offset;
-    int result = file_reader_open(&job->reader, file, prior, fault);
+    const struct group_place *places = job->index.places.items;
+    size_t count = job->index.places.count;
+    uint64_t last = count != 0 ? places[count - 1].group.schema_offset
+                               : job->index.schema_offset;
 
-    if (result == QRES_OK) {
-        result = read_schema(job, last, fault);
-    }
-    if (result == QRES_OK && job->tail.source.kind == SOURCE_CSV &&
-        job->index.places.count != 0) {
-        result = table_head_last(
-            &job->head, &job->reader,
-            &job->index.places.items[job->index.places.count - 1], fault);
+    RETURN_IF_ERROR(file_reader_open(&job->reader, file, prior, fault));
+    RETURN_IF_ERROR(read_schema(job, last, fault));
+    if (job->tail.source.kind == SOURCE_CSV && count != 0) {
+        RETURN_IF_ERROR(table_head_last(&job->head, &job->reader,
+                                        &places[count - 1], fault));
     }
     /* Raw and constant pages reveal no level. */
     job->level = job->format == QRES_FORMAT_QUICK ? QRES_LEVEL_QUICK
                                                   : QRES_LEVEL_DEFAULT;
-    if (result == QRES_OK && job->format >= QRES_FORMAT_LANES &&
-        job->index.places.count != 0) {
-        result = find_level(job, job->index.places.count - 1, fault);
+    if (job->format >= QRES_FORMAT_LANES && count != 0) {
+        RETURN_IF_ERROR(find_level(job, count - 1, fault));
     }
     /* One row group of level archive may look like one of level quick. */
-    if (result == QRES_OK && job->level == QRES_LEVEL_QUICK &&
-        job->index.places.count > 1) {
-        RETURN_IF_ERROR(read_schema(
-            job, job->index.places.items[0].group.schema_offset, fault));
-        result = find_level(job, 0, fault);
+    if (job->level == QRES_LEVEL_QUICK && count > 1) {
+        RETURN_IF_ERROR(read_schema(job, places[0].group.schema_offset, fault));
+        RETURN_IF_ERROR(find_level(job, 0, fault));
     }
-    return result == QRES_OK ? read_schema(job, job->index.schema_offset, fault)
-                             : result;
+    return read_schema(job, job->index.schema_offset, fault);
 }
 
 int append_job_open(struct append_job *job, struct input *file,
                     const struct qres_prior *prior, struct fault *fault) {
-    int result = QRES_OK;
-
     if (!file->can_seek) {
-        result = fault_set(
+        return fault_set(
             fault, QRES_E_IO,
             "not a regular file; pipes and devices cannot be appended to");
     }
-    if (result == QRES_OK) {
-        result = magic_read(file, &job->format, fault);
-    }
-    if (result == QRES_OK) {
-        result = job->index.end != 0
-                     ? group_index_extend(&job->index, file, fault)
-                     : group_index_read(&job->index, file,
-                                        GROUP_INDEX_NO_COLUMN, fault);
-    }
-    if (result == QRES_OK && job->index.is_damaged) {
-        result = fault_at(
+    RETURN_IF_ERROR(magic_read(file, &job->format, fault));
+    RETURN_IF_ERROR(job->index.end != 0
+                        ? group_index_extend(&job->index, file, fault)
+                        : group_index_read(&job->index, file,
+                                           GROUP_INDEX_NO_COLUMN, fault));
+    if (job->index.is_damaged) {
+        return fault_at(
             fault, QRES_E_DATA, job->index.end,
             "cannot append to a corrupt file: intact rows after the corrupt "
             "chunk would be lost; check it with `qres verify`");
     }
-    if (result == QRES_OK) {
-        result = look_at_end(job, file, prior, fault);
-    }
-    if (result == QRES_OK) {
-        result = table_encoding_schema(&job->stored, &job->reader, fault);
-    }
-    if (result == QRES_OK) {
-        adopt_last_rows(job);
-    }
+    RETURN_IF_ERROR(look_at_end(job, file, prior, fault));
+    RETURN_IF_ERROR(table_encoding_schema(&job->stored, &job->reader, fault));
+    adopt_last_rows(job);
     job->head.defers_last &=
         job->tail.source.kind == SOURCE_CSV && job->index.places.count != 0;
     job->prior = prior;
@@ -244,7 +220,7 @@ int append_job_open(struct append_job *job, struct input *file,
     job->tail.index_offset = job->index.index_offset;
     job->tail.version = job->reader.schema.version + 1;
     job->tail.rows = job->index.rows;
-    return result;
+    return QRES_OK;
 }
 
 int append_job_read_last(struct append_job *job, struct fault *fault) {

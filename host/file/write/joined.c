@@ -78,15 +78,12 @@ void joined_begin(struct joined *joined, const struct joined_part *part) {
 
 static int read_bytes(void *context, uint8_t *out, size_t size, size_t *got) {
     struct joined *joined = context;
-    int result;
 
     size = size < joined->left ? size : (size_t)joined->left;
-    result = input_read(&joined->in, out, size, got, joined->fault);
-    if (result == QRES_OK) {
-        joined->left -= *got;
-        joined->sum = qres_crc32c(joined->sum, out, *got);
-    }
-    return result;
+    RETURN_IF_ERROR(input_read(&joined->in, out, size, got, joined->fault));
+    joined->left -= *got;
+    joined->sum = qres_crc32c(joined->sum, out, *got);
+    return QRES_OK;
 }
 
 int joined_read(void *context, uint8_t *out, size_t size, size_t *got) {
@@ -101,12 +98,10 @@ int joined_read(void *context, uint8_t *out, size_t size, size_t *got) {
 static int next_part(struct joined *joined) {
     const struct joined_part *part = &joined->parts[joined->at];
     struct qres_cell source = {(const uint8_t *)part->path, strlen(part->path)};
-    int result = open_part(joined, part, joined->fault);
 
-    return result == QRES_OK
-               ? qres_union_feed_open(&joined->feed, &joined->table,
-                                      &part->table, source, joined_read, joined)
-               : result;
+    RETURN_IF_ERROR(open_part(joined, part, joined->fault));
+    return qres_union_feed_open(&joined->feed, &joined->table, &part->table,
+                                source, joined_read, joined);
 }
 
 /* A log that is written to just now has grown, which does no harm. */

@@ -234,20 +234,14 @@ int packer_flush(struct packer *packer, struct fault *fault) {
 static int pull_last_chunks(struct packer *packer) {
     struct qres_buffer *pulled = &packer->pulled;
     struct qres_buffer *trailer = &packer->trailer;
-    int result = pull_chunks(packer);
 
-    if (result == QRES_OK) {
-        QRES_ASSERT(pulled->size >= QRES_END_SIZE);
-        pulled->size -= QRES_END_SIZE;
-        result = qres_buffer_put(trailer, pulled->data + pulled->size,
-                                 QRES_END_SIZE);
-    }
-    if (result == QRES_OK) {
-        result = page_directory_finish(&packer->directory, pulled);
-    }
-    return result == QRES_OK
-               ? qres_buffer_put(pulled, trailer->data, trailer->size)
-               : result;
+    RETURN_IF_ERROR(pull_chunks(packer));
+    QRES_ASSERT(pulled->size >= QRES_END_SIZE);
+    pulled->size -= QRES_END_SIZE;
+    RETURN_IF_ERROR(
+        qres_buffer_put(trailer, pulled->data + pulled->size, QRES_END_SIZE));
+    RETURN_IF_ERROR(page_directory_finish(&packer->directory, pulled));
+    return qres_buffer_put(pulled, trailer->data, trailer->size);
 }
 
 int packer_finish(struct packer *packer, struct pack_counts *counts,

@@ -179,13 +179,10 @@ static int tell(struct fault *fault, int result) {
 
 static int open_bounds(struct table_packer *table,
                        const struct qres_table_group *first) {
-    int result =
-        table_names_open(&table->names, table->dialect, &table->job->encoding);
-
-    return result == QRES_OK
-               ? bound_table_open(&table->bound, table->job, table->dialect,
-                                  &table->names.schema, first, table->fault)
-               : result;
+    RETURN_IF_ERROR(
+        table_names_open(&table->names, table->dialect, &table->job->encoding));
+    return bound_table_open(&table->bound, table->job, table->dialect,
+                            &table->names.schema, first, table->fault);
 }
 
 /* Whether a cell in the first rows of a new table contains a tab. */
@@ -230,19 +227,16 @@ static int note_columns(struct table_packer *table,
                         const struct qres_table_group *group,
                         struct qres_buffer *notes) {
     size_t at = 0;
-    int result = QRES_OK;
 
-    for (uint32_t i = 0; result == QRES_OK && i < table->dialect->columns;
-         i++) {
+    for (uint32_t i = 0; i < table->dialect->columns; i++) {
         struct qres_column *column = &table->columns[i];
 
         column->type = QRES_TYPE_BYTES;
         if (group != NULL) {
-            result = describe_column(table, i, group, column);
+            RETURN_IF_ERROR(describe_column(table, i, group, column));
         }
-        if (result == QRES_OK) {
-            result = qres_buffer_put(notes, column->note, column->note_size);
-        }
+        RETURN_IF_ERROR(
+            qres_buffer_put(notes, column->note, column->note_size));
     }
     for (uint32_t i = 0; i < table->dialect->columns; i++) {
         table->columns[i].note = at < notes->size ? notes->data + at : NULL;
@@ -251,7 +245,7 @@ static int note_columns(struct table_packer *table,
     table_names_store(&table->names, table->dialect, table->columns);
     table_side_column(&table->job->encoding,
                       &table->columns[table->dialect->columns]);
-    return result;
+    return QRES_OK;
 }
 
 static uint32_t chosen_rows(const struct pack_job *job) {
@@ -422,17 +416,15 @@ static int begin(struct table_packer *table,
 
 static int put_note(struct table_packer *table, const uint8_t *note,
                     size_t size) {
-    int result = packer_flush(&table->packer, table->fault);
-
+    RETURN_IF_ERROR(
+        tell(table->fault, packer_flush(&table->packer, table->fault)));
     /* Without a row group, the SCHEMA chunk is not written until the end. */
-    if (result == QRES_OK && table->counts->rows == 0) {
+    if (table->counts->rows == 0) {
         return chunk_put_meta(&table->packer.trailer, note, size);
     }
-    if (result == QRES_OK) {
-        result = qres_encoder_meta(table->packer.encoder, note, size);
-    }
-    return result == QRES_OK ? packer_drain(&table->packer, table->fault)
-                             : tell(table->fault, result);
+    RETURN_IF_ERROR(tell(table->fault,
+                         qres_encoder_meta(table->packer.encoder, note, size)));
+    return packer_drain(&table->packer, table->fault);
 }
 
 static bool has_parts_and_timestamp(const struct qres_schema *names,
@@ -675,12 +667,9 @@ static int finish_table(struct table_packer *table) {
 static int change_column(struct table_packer *table, uint32_t index,
                          const struct qres_table_group *group) {
     struct qres_column column = table->columns[index];
-    int result = describe_column(table, index, group, &column);
 
-    if (result == QRES_OK) {
-        result = qres_encoder_change(table->packer.encoder, index, &column);
-    }
-    return result;
+    RETURN_IF_ERROR(describe_column(table, index, group, &column));
+    return qres_encoder_change(table->packer.encoder, index, &column);
 }
 
 static int put_column(struct table_packer *table, uint32_t index,
@@ -712,18 +701,18 @@ static int change_columns(struct table_packer *table,
                           const struct qres_table_group *group) {
     /* An omitted note would change along with that of the column before. */
     bool restates = table->is_abbreviated && has_changes(group);
-    int result = bound_table_look(&table->bound, group);
 
-    if (result == QRES_OK && has_changes(group)) {
-        result = packer_flush(&table->packer, table->fault);
+    RETURN_IF_ERROR(bound_table_look(&table->bound, group));
+    if (has_changes(group)) {
+        RETURN_IF_ERROR(packer_flush(&table->packer, table->fault));
     }
-    for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {
+    for (uint32_t i = 0; i < group->columns; i++) {
         if (group->column[i].changed || restates) {
-            result = change_column(table, i, group);
+            RETURN_IF_ERROR(change_column(table, i, group));
         }
     }
     table->is_abbreviated &= !restates;
-    return result;
+    return QRES_OK;
 }
 
 static int round_group(struct table_packer *table,
@@ -771,24 +760,16 @@ static int settle_group(struct table_packer *table,
 /* With the side data of settle_group. */
 static int code_group(struct table_packer *table,
                       const struct qres_table_group *group) {
-    int result = number_guard_check(&table->guard, &table->names.schema, group,
-                                    table->fault);
-
-    for (uint32_t i = 0; result == QRES_OK && i < group->columns; i++) {
-        result = put_column(table, i, group);
+    RETURN_IF_ERROR(number_guard_check(&table->guard, &table->names.schema,
+                                       group, table->fault));
+    for (uint32_t i = 0; i < group->columns; i++) {
+        RETURN_IF_ERROR(put_column(table, i, group));
     }
-    if (result == QRES_OK) {
-        result = qres_encoder_blob(table->packer.encoder, group->columns,
-                                   table->side.data, table->side.size);
-    }
-    if (result == QRES_OK) {
-        result = qres_encoder_commit(table->packer.encoder, group->rows);
-    }
-    if (result == QRES_OK) {
-        table->counts->rows += group->rows;
-        result = packer_drain(&table->packer, table->fault);
-    }
-    return result;
+    RETURN_IF_ERROR(qres_encoder_blob(table->packer.encoder, group->columns,
+                                      table->side.data, table->side.size));
+    RETURN_IF_ERROR(qres_encoder_commit(table->packer.encoder, group->rows));
+    table->counts->rows += group->rows;
+    return packer_drain(&table->packer, table->fault);
 }
 
 struct group_tasks {
@@ -861,28 +842,24 @@ static int put_ahead(struct table_packer *table, struct table_ahead *ahead) {
 
 static int put_first(struct table_packer *table,
                      const struct qres_table_group *group) {
-    int result = begin(table, group);
-
-    if (result == QRES_OK) {
-        result = tell(table->fault, number_guard_open(&table->guard, table->job,
-                                                      table->dialect));
+    RETURN_IF_ERROR(begin(table, group));
+    RETURN_IF_ERROR(
+        tell(table->fault,
+             number_guard_open(&table->guard, table->job, table->dialect)));
+    if (group != NULL) {
+        RETURN_IF_ERROR(put_group(table, group, NULL, false));
+        RETURN_IF_ERROR(remember_times(table));
     }
-    if (result == QRES_OK && group != NULL) {
-        result = put_group(table, group, NULL, false);
+    if (NATIVE_ONLY(table->job->column_types != NULL)) {
+        RETURN_IF_ERROR(store_types(table, group != NULL));
     }
-    if (result == QRES_OK && group != NULL) {
-        result = remember_times(table);
+    if (NATIVE_ONLY(table->job->kept != NULL)) {
+        RETURN_IF_ERROR(store_kept_notes(table));
     }
-    if (result == QRES_OK && NATIVE_ONLY(table->job->column_types != NULL)) {
-        result = store_types(table, group != NULL);
-    }
-    if (result == QRES_OK && NATIVE_ONLY(table->job->kept != NULL)) {
-        result = store_kept_notes(table);
-    }
-    if (result == QRES_OK && group == NULL) {
+    if (group == NULL) {
         begin_record(table, NULL);
     }
-    return result;
+    return QRES_OK;
 }
 
 static int put_groups(struct table_packer *table) {
@@ -912,30 +889,29 @@ static int put_groups(struct table_packer *table) {
 
 static int open_source(struct table_packer *table) {
     const struct pack_job *job = table->job;
-    int result = job->start == NULL
-                     ? qres_table_encoder_open(&table->source, chosen_rows(job),
-                                               rewritten_read, &table->text)
-                     : qres_table_encoder_start(&table->source, job->start,
-                                                chosen_rows(job),
-                                                rewritten_read, &table->text);
 
-    if (result == QRES_OK && bound_is_chosen(&job->choice)) {
+    RETURN_IF_ERROR(
+        job->start == NULL
+            ? qres_table_encoder_open(&table->source, chosen_rows(job),
+                                      rewritten_read, &table->text)
+            : qres_table_encoder_start(&table->source, job->start,
+                                       chosen_rows(job), rewritten_read,
+                                       &table->text));
+    if (bound_is_chosen(&job->choice)) {
         qres_table_encoder_limit(table->source, BOUND_TABLE_TEXT_MAX);
     }
-    if (result == QRES_OK && job->refuses_long_rows) {
+    if (job->refuses_long_rows) {
         qres_table_encoder_refuse_long_rows(table->source);
     }
-    if (result == QRES_OK) {
-        qres_table_encoder_format(table->source, pack_text_format(job));
-        qres_table_encoder_level(table->source, job->level);
-    }
-    if (result == QRES_OK && NATIVE_ONLY(job->in->can_seek)) {
+    qres_table_encoder_format(table->source, pack_text_format(job));
+    qres_table_encoder_level(table->source, job->level);
+    if (NATIVE_ONLY(job->in->can_seek)) {
         qres_table_encoder_reserve(table->source, job->in->size);
     }
-    if (result == QRES_OK && NATIVE_ONLY(job->crew.worker_count > 1)) {
+    if (NATIVE_ONLY(job->crew.worker_count > 1)) {
         qres_table_encoder_lend(table->source, &job->crew);
     }
-    return result;
+    return QRES_OK;
 }
 
 int pack_table(const struct pack_job *job, struct pack_counts *counts,
