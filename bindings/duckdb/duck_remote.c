@@ -3,6 +3,7 @@
  *
  * Module: duckdb. DuckDB applies its access settings to each of these calls.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -205,23 +206,61 @@ static void add_file(struct duck_source *source, struct duck_call call,
                                         .listed_in = file->listed_in});
 }
 
+/* Lists all below a directory, in whose name a bracket is no pattern. */
+static struct string_array match_below(struct duck_call call, const char *url) {
+    const char *below = url[strlen(url) - 1] == '/' ? "**" : "/**";
+    char *escaped = duck_calloc(call, 3 * strlen(url) + 1, 1);
+    struct string_array matches = {0};
+
+    if (escaped != NULL) {
+        for (char *at = escaped; *url != '\0'; url++) {
+            at += *url == '[' ? snprintf(at, 4, "[[]")
+                              : snprintf(at, 2, "%c", *url);
+        }
+        matches = match_urls(call, escaped, below);
+    }
+    free(escaped);
+    return matches;
+}
+
+/* Whether a later entry of a sorted listing is below entry `i`. */
+static bool has_entries_below(const struct string_array *sorted, size_t i) {
+    const char *url = sorted->items[i];
+    size_t size = strlen(url);
+
+    while (++i < sorted->count && strncmp(sorted->items[i], url, size) == 0) {
+        if (sorted->items[i][size] == '/') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* As on a disk, a file or directory of that very name precedes a pattern. */
 void duck_remote_add(struct duck_source *source, struct duck_call call,
                      const char *url) {
-    const char *below = url[strlen(url) - 1] == '/' ? "**" : "/**";
-    bool is_pattern = strpbrk(url, "*?[") != NULL;
     size_t first = source->inputs.count;
-    struct string_array matches;
+    struct string_array matches = {0};
 
-    if (!is_pattern && is_file(call, url)) {
+    if (strchr(url, '*') == NULL && is_file(call, url)) {
         add_file(source, call, url, NULL);
         return;
     }
-    matches = match_urls(call, url, is_pattern ? "" : below);
+    if (strpbrk(url, "*?") == NULL) {
+        matches = match_below(call, url);
+    }
+    if (matches.count == 0 && strpbrk(url, "*?[") != NULL) {
+        matches = match_urls(call, url, "");
+    }
+    string_array_sort(&matches);
     for (size_t i = 0; i < matches.count && !duck_has_failed(call); i++) {
         /* A URL with a query, such as a signature, matches itself. */
-        add_file(source, call, matches.items[i],
-                 strcmp(matches.items[i], url) != 0 || !is_pattern ? url
-                                                                   : NULL);
+        bool is_itself = strcmp(matches.items[i], url) == 0;
+
+        if (!has_entries_below(&matches, i)) {
+            add_file(source, call, matches.items[i],
+                     is_itself && strchr(url, '?') != NULL ? NULL : url);
+        }
     }
     string_array_free(&matches);
     if (source->inputs.count == first) {

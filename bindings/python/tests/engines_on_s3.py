@@ -25,7 +25,8 @@ from test_sinks import s3_options
 
 
 def connect_s3(directory, **config):
-    system = s3fs.S3FileSystem(default_cache_type="none", skip_instance_cache=True,
+    system = s3fs.S3FileSystem(default_cache_type="none", use_listings_cache=False,
+                               skip_instance_cache=True,
                                **s3_options()["storage_options"])
     connection = connect(directory, **config)
     connection.register_filesystem(system)
@@ -82,6 +83,8 @@ def test_duckdb_directories_equal_parquet(directory):
                    "read_qres(['s3://logs/plant.qres/site=s0', "
                    "'s3://logs/plant.qres/site=s1/*/*'])"):
         assert rows(connection, query.format(source)) == expected, source
+    qres.write("s3://logs/plant.qres/site=s9/year=2020/part.qres", part, **s3_options())
+    assert rows(connection, "SELECT count(*) FROM 's3://logs/plant.qres'") == [(9750,)]
 
 
 def test_duckdb_failures(directory):

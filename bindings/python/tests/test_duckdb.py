@@ -459,6 +459,12 @@ def test_urls(directory):
     connection.register_filesystem(system)
     for url in "memory://logs", "memory://logs/", "memory://logs/*/*.qres":
         assert rows(connection, "FROM read_qres(?)", url) == [(1, "a"), (2, "b")]
+    for i, name in enumerate(["a[1].qres", "a1.qres", "b[x]/a.qres", "bx/a.qres"]):
+        qres.write(directory / "one.qres", {"v": np.array([i])})
+        system.pipe(f"/brackets/{name}", (directory / "one.qres").read_bytes())
+    for name, value in ("a[1].qres", 0), ("a[12].qres", 1), ("b[x]", 2):
+        url = f"memory://brackets/{name}"
+        assert rows(connection, "FROM read_qres(?)", url) == [(value,)], name
     connection.execute("SET allowed_directories = ['memory://logs/site=b']; "
                        "SET enable_external_access = false")
     assert rows(connection, "FROM 'memory://logs/site=b/day.qres'") == [(2,)]
