@@ -187,6 +187,19 @@ def test_files_with_doubtful_marks_give_text(tmp_path):
         assert qres.open(second)["v"].tolist() == ["25.212", "25.112"]
 
 
+def test_append_refuses_an_open_mark_between_both_marks(tmp_path):
+    """Otherwise 4,119 V would be read as 4119 V in the target."""
+    target, day = tmp_path / "a.qres", tmp_path / "day.csv"
+    day.write_text("t,p,v\n11.34,1008.06,4.104\n11.35,1008.16,4.105\n")
+    subprocess.run([sys.argv[2], "compress", "-q", day, "-o", target], check=True)
+    for rest in ("4,119", "4,120"), ("4.119", "4.120"):
+        day.write_text("t;p;v\n11,91;1008.16;{}\n11,8;1008.15;{}\n".format(*rest))
+        done = subprocess.run([sys.argv[2], "append", target, day], text=True,
+                              capture_output=True, check=False)
+        assert 'decimal mark of column "v" is ambiguous' in done.stderr, done
+        assert done.returncode and qres.open(target)["v"].tolist() == [4.104, 4.105]
+
+
 def test_append_converts_marks_but_not_units(tmp_path):
     target = tmp_path / "a.qres"
     first, second = two_days(tmp_path, ["20,3"] * 24, ["25.5"] * 24)

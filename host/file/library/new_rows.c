@@ -741,7 +741,8 @@ static int check_new_column(struct row_converter *converter,
     }
     if (has_number_cells(converter->target, at->column) &&
         is_text_table(input) && input->fields[at->field].kind == QRES_TEXT &&
-        file_meanings_is_open(&input->printer.meanings, at->field)) {
+        (file_meanings_is_open(&input->printer.meanings, at->field) ||
+         file_meanings_doubts_mark(&input->printer.meanings, at->field))) {
         return fault_set(converter->fault, QRES_E_DATA,
                          "the decimal mark of column \"%.40s\" is ambiguous; "
                          "compress the new rows with --column-types, and merge "
