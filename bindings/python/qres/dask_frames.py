@@ -42,6 +42,7 @@ class PartitionReader:
         self.types, self.index = types, index
         self.filters = Filters(filters, {name: one.field
                                          for name, one in types.items()})
+        self.sorts = False  # Dask assumes sorted partitions if it knows the divisions
         self.token = uuid.uuid4().hex  # the files may change between calls
 
     def __dask_tokenize__(self) -> str:
@@ -66,6 +67,8 @@ class PartitionReader:
             frame = frame[self.filters.match(found)].reset_index(drop=True)
         for name, label in self.index.items():
             frame = frame.set_index(name).rename_axis(label)
+        if self.sorts and not frame.index.is_monotonic_increasing:
+            frame = frame.sort_index(kind="stable")
         return frame
 
 
@@ -79,15 +82,19 @@ def stored_index(dataset: Dataset) -> dict[str, Optional[str]]:
 
 
 def find_divisions(reader: PartitionReader, parts: Sequence[Part],
-                   bounds: list[int]) -> Divisions:
-    """`resample` fills the whole range, so its ends must be those of actual rows."""
+                   bounds: list[int], is_stored: bool = False) -> Divisions:
+    """`resample` fills the whole range, so its ends must be those of actual rows.
+
+    A frame that was stored in another order than that of its index stays so.
+    """
     import pandas
     try:
         first = reader(parts[0] if parts else None, []).index
         last = reader(parts[-1], []).index if bounds else first
     except QresError:  # a computation reports it
         return None
-    if first.empty or last.empty:
+    if first.empty or last.empty or is_stored and not (
+            first.is_monotonic_increasing and last.is_monotonic_increasing):
         return None
     (column,) = (reader.types[name] for name in reader.index)
     inner = pandas.Index(column.to_values(np.array(bounds, column.field.dtype)))
@@ -107,6 +114,7 @@ def make_frame(reader: PartitionReader, parts: Sequence[Part],
     names = list(reader.types if columns is None
                  else [columns] if isinstance(columns, str) else columns)
     check_names(names, reader.types)
+    reader.sorts = divisions is not None
     meta = reader(None, [name for name in names if name not in reader.index]).copy()
     if "category" in [one.name for one in (*meta.dtypes, meta.index.dtype)]:
         meta = frames.utils.clear_known_categories(meta)  # appends may add some
@@ -149,7 +157,8 @@ def read_dask(source: Any, columns: Union[str, Sequence[str], None] = None, *,
     Returns:
         A `dask.dataframe.DataFrame`. Its divisions are known if the index has
         timestamps or integers without nulls, the partitions are in its order, and
-        the first and the last one have rows.
+        the first and the last one have rows, which must be sorted unless `index` is
+        given. Each partition is then sorted by the index.
 
     Raises:
         ImportError: Dask is not installed.
@@ -187,7 +196,7 @@ def read_dask(source: Any, columns: Union[str, Sequence[str], None] = None, *,
                 ranges, bounds = divide(dataset, name, runs) or (ranges, None)
     parts = make_parts(dataset, choice, ranges)
     if bounds is not None:
-        divisions = find_divisions(reader, parts, bounds)
+        divisions = find_divisions(reader, parts, bounds, is_stored=not chosen)
     is_whole = not (filters or choice.start or choice.stop)
     table = FilePart.of(dataset.subset(0, len(dataset.paths))) if is_whole else None
     return make_frame(reader, parts, columns, divisions, table)

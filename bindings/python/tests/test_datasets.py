@@ -203,7 +203,7 @@ def test_dask_divisions(directory):
     for files, options, is_known in (
             ((early, late), {}, True),
             ((early, late), {"start": times[9], "filters": [("v", "<", 70)]}, True),
-            ((table[:48][::-1], table[48:][::-1]), {}, True),
+            ((table[:48][::-1], table[48:][::-1]), {}, False),
             ((early[::-1], late), {}, False), ((late, early), {}, False),
             ((early, late.assign(time=late.time.where(late.v != 99))), {}, False)):
         write_all(directory, *(one.set_index("time") for one in files))
@@ -216,6 +216,20 @@ def test_dask_divisions(directory):
             dask.dataframe.utils.assert_divisions(frame)
             same(frame.resample("10min").sum().compute(),
                  expected.resample("10min").sum())
+
+
+def test_dask_sorts_within_known_divisions(directory):
+    table = pd.DataFrame({"v": np.arange(96.0)}, pd.date_range(
+        "2025-06-01", periods=96, freq="h", name="time"))
+    days = [table[i:i + 24] for i in range(0, 96, 24)]
+    for files, options in (([day[::-1] for day in days], {"index": "time"}),
+                           ([days[0], days[1][::-1], *days[2:]], {})):
+        write_all(directory, *files)
+        frame = qres.read_dask(directory, **options)
+        assert frame.known_divisions
+        for query in (lambda x: x.loc[table.index[30]:table.index[54]],
+                      lambda x: x.loc["2025-06-02"], lambda x: x.resample("6h").sum()):
+            assert query(frame).compute().v.tolist() == query(table).v.tolist()
 
 
 def test_dask_does_not_count_malformed_rows(directory):
