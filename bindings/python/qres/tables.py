@@ -1,5 +1,6 @@
 """tables.py: tables in files, of which only what is asked for is decoded."""
 
+import copy
 import os
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -101,6 +102,8 @@ class Rows:
         has_index = places[:note.index] == list(range(note.index))
         fields = [with_dtype(self._reader.field(name), arrays[name].dtype)
                   for name in self._names]
+        if places == list(range(len(note.flavors))):
+            return fields, note
         return fields, replace(
             note, index=note.index if has_index else 0, names=select(note.names),
             flavors=[note.flavors[i] for i in places], labels=select(note.labels),
@@ -152,6 +155,7 @@ class Rows:
         """Internal: converts the selection for writing, with types, units and zones."""
         arrays = self.to_numpy()
         fields, note = self._known(arrays)
+        note = copy.deepcopy(note)  # it may be the reader's own
         columns, bounds = [], self._reader.error_bounds()
         for i, (field, stored) in enumerate(zip(fields, stored_names(self._names))):
             columns.append(from_field(stored, arrays[field.name], field))

@@ -187,12 +187,12 @@ struct owned_column *scan_reader_take(struct scan_reader *reader,
     result = batch_column_reset(&taken->memory, reader->fields[column].kind);
     if (result == QRES_OK && reader->owner != NULL) {
         batch_column_swap(&taken->memory, &reader->owner->of[column]);
-    } else if (result == QRES_OK) {
-        result = batch_column_append(&taken->memory,
-                                     &reader->batch.cells[column], 0, count);
-    }
-    if (result != QRES_OK ||
-        batch_column_lend(&taken->memory, count, &taken->cells) != QRES_OK) {
+        taken->cells = reader->batch.cells[column];
+    } else if (result != QRES_OK ||
+               batch_column_append(&taken->memory, &reader->batch.cells[column],
+                                   0, count) != QRES_OK ||
+               batch_column_lend(&taken->memory, count, &taken->cells) !=
+                   QRES_OK) {
         owned_column_free(taken);
         return NULL;
     }
