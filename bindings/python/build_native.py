@@ -50,7 +50,7 @@ struct arrow_request {
     _Bool is_for_polars;
     _Bool is_plain;
 };
-struct scan_source { _Bool joins_batches; ...; };
+struct scan_source { _Bool joins_batches, omits_float_nulls; ...; };
 struct scan_reader { struct qres_batch batch; ...; };
 struct scan_source scan_source_of_file(const struct qres_file *);
 int scan_reader_open(const struct scan_source *, const struct qres_selection *,

@@ -42,6 +42,9 @@ class Choice:
     for_arrow: Collection[str] = ()  # columns that may be returned as ArrowStrings
     unmasked: Collection[str] = ()  # columns whose nulls may be plain NaN or NaT
 
+    def is_filtered(self) -> bool:
+        return bool(self.start or self.stop or self.clauses)
+
 
 def is_null_marker(text: str) -> bool:
     """Whether a cell is empty or a word such as NA, which causes no warning."""
@@ -165,6 +168,9 @@ class Reader(abc.ABC):
     def lend_source(self, choice: Choice) -> Any:
         source = ffi.new("struct scan_source *", self.scan_source())
         source.joins_batches = not choice.as_text  # it would drop the text of nulls
+        source.omits_float_nulls = not choice.is_filtered() and all(
+            name in choice.unmasked for name in choice.names
+            if self.kinds[name] in (lib.QRES_F64, lib.QRES_F32))
         return source
 
     def gather(self, choice: Choice, columns: list[Gathered]) -> int:
@@ -220,8 +226,7 @@ class Reader(abc.ABC):
     def read(self, choice: Choice) -> dict[str, np.ndarray]:
         """Columns as arrays, in the types that they were written from."""
         end = self.row_count if choice.end is None else choice.end
-        is_filtered = choice.start or choice.stop or choice.clauses
-        count = 0 if is_filtered else max(end - choice.first, 0)
+        count = 0 if choice.is_filtered() else max(end - choice.first, 0)
         fields = list(map(self.field, choice.names))
         columns = [(GatheredForArrow if field.name in choice.for_arrow else Gathered)(
             self.kinds[field.name], count, field.logical,

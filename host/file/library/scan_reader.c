@@ -25,6 +25,7 @@ static int open_file_rows(struct scan_reader *reader,
 
     RETURN_IF_ERROR(
         qres_file_read(reader->source.table, selection, &rows, &reader->error));
+    rows->printer.typed.omits_float_nulls = reader->source.omits_float_nulls;
     reader->iterator = rows;
     reader->column_count = rows->printer.chosen_count;
     return QRES_OK;

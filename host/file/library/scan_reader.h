@@ -26,6 +26,8 @@ struct scan_source {
      * time on each batch than it takes to decode a small row group.
      */
     bool joins_batches;
+    /* The consumer takes NaN for a null float, and selects only by number. */
+    bool omits_float_nulls;
     /* Sets the reader's `iterator` and `column_count`. */
     int (*open)(struct scan_reader *reader,
                 const struct qres_selection *selection);

@@ -409,6 +409,11 @@ static int mark_nulls(const struct typed_table *table, uint32_t column,
                         : presence.size == 1 && presence.text[0] == 0) {
         return QRES_OK;
     }
+    if (NATIVE_ONLY(table->omits_float_nulls && presence.size == 0 &&
+                    batch_is_real(kind) &&
+                    kind == table->schema.fields[column].kind)) {
+        return QRES_OK;
+    }
     if (presence.size != 0 && presence.text[0] != 1) {
         return QRES_E_DATA;
     }

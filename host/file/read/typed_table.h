@@ -76,7 +76,8 @@ struct typed_table {
     struct typed_parts *parts;     /* [schema.count] */
     bool is_array;                 /* samples, without a logical schema */
     bool is_final; /* `schema` is the file's last; else it follows `storage` */
-    uint64_t first_offset; /* of the only SCHEMA adopted so far, or 0 */
+    bool omits_float_nulls; /* a null of a float column may be just a NaN */
+    uint64_t first_offset;  /* of the only SCHEMA adopted so far, or 0 */
     struct file_group group;
     uint32_t rows;
     struct qres_buffer cells;   /* int64_t [rows] of the column in work */
