@@ -15,7 +15,7 @@ export declare class OpenTable extends Opened<Exports> implements Table {
     readonly columns: Column[];
     readonly size: number;
     constructor(memory: Memory, at: number);
-    /** The module sizes its arrays by this count, so it precedes their calls. */
+    /** The module sizes most arrays by this count, so it precedes their calls. */
     get rows(): number;
     get textSize(): number;
     times(): Float64Array | null;

@@ -86,7 +86,7 @@ export class OpenTable extends Opened {
             this.columns.push(describeColumn(memory, at, i));
         }
     }
-    /** The module sizes its arrays by this count, so it precedes their calls. */
+    /** The module sizes most arrays by this count, so it precedes their calls. */
     get rows() {
         const count = this.#rows ?? this.#memory.call.rows(this.at);
         if (count < 0) {
@@ -108,21 +108,27 @@ export class OpenTable extends Opened {
             return null;
         }
         const isAlone = call.time_column(this.at, 1) < 0;
-        return isAlone && this.columns[index]?.kind === "time"
-            ? this.column(index)
-            : this.#takeNumbers(this.rows, call.times(this.at));
+        if (isAlone && this.columns[index]?.kind === "time") {
+            return this.column(index);
+        }
+        const rows = this.rows;
+        return this.#takeNumbers(call.times(this.at), rows);
     }
     column(index) {
-        return this.#takeNumbers(this.rows, this.#memory.call.numbers(this.at, columnOf(this.columns, index)));
+        return this.#takeNumbers(this.#memory.call.numbers(this.at, columnOf(this.columns, index)));
     }
-    #takeNumbers(count, at) {
+    /** Reading a column usually counts the rows, which saves a pass over the file. */
+    #takeNumbers(at, rows) {
         const memory = this.#memory;
         if (at === 0) {
             throw memory.error();
         }
-        const numbers = memory.float64(at, count);
-        memory.call.release(at);
-        return numbers;
+        try {
+            return memory.float64(at, rows ?? this.rows);
+        }
+        finally {
+            memory.call.release(at);
+        }
     }
     texts(index) {
         return this.strings(index, () => null);
