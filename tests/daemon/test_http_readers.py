@@ -72,10 +72,10 @@ class Server(HttpRecorder):
 
 @contextmanager
 def server(*words: str, **variables: str) -> Iterator[Server]:
-    with tap.temporary_directory() as folder:
-        with Server(folder, *words, **variables) as it, it.clients:
-            yield it
-            it.stop()
+    with (tap.temporary_directory() as folder,
+          Server(folder, *words, **variables) as it, it.clients):
+        yield it
+        it.stop()
 
 
 def head(line: str, headers: dict[str, str], size: int = 0) -> bytes:

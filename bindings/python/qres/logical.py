@@ -73,8 +73,8 @@ def logical_dtype(stored: "np.dtype[Any]", logical: Logical) -> "np.dtype[Any]":
 
 def decode_times(values: Array, dtype: "np.dtype[Any]") -> Array:
     """Appended timestamps may be finer than the declared unit."""
-    for wanted in (dtype, *(f"{dtype.kind}8[{unit}]" for unit in UNITS)):
-        cast = cast_times(values, np.dtype(wanted))
+    for wanted in (dtype, *(np.dtype(f"{dtype.kind}8[{unit}]") for unit in UNITS)):
+        cast = cast_times(values, wanted)
         if cast is not None:
             return cast
     return values
