@@ -360,18 +360,17 @@ static int check_head(struct qres_file *file, bool *is_misplaced,
 }
 
 /*
- * Describing a file reveals any damage. A dataset does so at once, and for a
- * typed table it costs no more than check_head. Only options, TOA5 headers and
- * new keys then require both.
+ * A dataset describes its files at once, which reveals any damage. Only
+ * options, TOA5 headers and new keys then require check_head, which costs as
+ * much again.
  */
-static bool needs_head_check(struct qres_file *file, bool is_member) {
+static bool needs_head_check(struct qres_file *file) {
     struct source_format source = {0};
     struct fault ignored = {0};
     struct file_reader reader;
     bool is_needed =
         file_reader_start(&reader, &file->qres, NULL, 0, &source, &ignored) !=
             QRES_OK ||
-        (!is_member && source.kind != SOURCE_TYPED) ||
         file->hints.column_types != NULL || file->time.columns != NULL ||
         (source_is_json(&source) && files_json_lacks_columns(file)) ||
         (source.kind == SOURCE_CSV &&
@@ -444,14 +443,13 @@ static int find_reader(struct qres_file *file,
     if (result == QRES_OK && !is_qres) {
         result = foreign_refuse(&file->in, QRES_E_DATA, fault);
     }
-    if (result != QRES_OK || !file->qres.can_seek) {
-        return result;
+    if (result == QRES_OK && file->qres.can_seek &&
+        !NATIVE_ONLY(earlier != NULL && !needs_head_check(file))) {
+        result = check_head(file, &is_misplaced, fault);
     }
-    if (NATIVE_ONLY(!needs_head_check(file, earlier != NULL))) {
-        return earlier != NULL ? QRES_OK : files_know(file, fault);
-    }
-    RETURN_IF_ERROR(check_head(file, &is_misplaced, fault));
-    return NATIVE_ONLY(is_misplaced) ? reinterpret(file, fault) : QRES_OK;
+    return result == QRES_OK && NATIVE_ONLY(is_misplaced)
+               ? reinterpret(file, fault)
+               : result;
 }
 
 int files_input(const struct qres_file *file, bool whole, struct input *in,
