@@ -232,6 +232,11 @@ int uv_spawn(uv_loop_t *loop, uv_process_t *process,
         (void)uv_idle_init(loop, (uv_idle_t *)process);
         return UV_ENOSYS;
     }
+    /* A test awaits the answer itself, and the process then stays for more. */
+    if (options->args[1] != NULL &&
+        strcmp(options->args[1], "--influxql-json") == 0) {
+        return NEXT(uv_spawn)(loop, process, options);
+    }
     if (child_count == JOBS_MAX) {
         abort();
     }
