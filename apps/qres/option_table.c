@@ -37,14 +37,15 @@
 #define ALL ((1u << COMMAND_COUNT) - 1)
 
 #define LEVEL_CHOICES                                                          \
-    "quick=4 archive=3 best=2 edge=1 fast=0 0=0 1=1 2=2 3=3 4=4"
+    "quick=4 standard=5 archive=3 best=2 edge=1 fast=0 0=0 1=1 2=2 3=3 4=4 "   \
+    "5=5"
 #define VIEW_CHOICES    "f32=0 f64=1 text=2"
 #define STREAM_ROWS_MAX "1048576" /* the limit of struct qres_stream_link */
 
 #define LEVEL_HELP                                                             \
-    "compression level: quick (the fastest), archive (small and fast) or "     \
-    "best (the smallest; very slow). For devices: edge (gateways) or fast "    \
-    "(microcontrollers). "
+    "compression level: quick (the fastest), standard (small and fast), "      \
+    "archive (smaller; slower to write) or best (the smallest; very slow). "   \
+    "For devices: edge (gateways) or fast (microcontrollers). "
 
 #define TYPE_CHOICES                                                           \
     "i8=1 i16=2 i32=3 i64=4 u8=5 u16=6 u32=7 u64=8 f32le=9 f64le=10 "          \
@@ -134,17 +135,17 @@ static const struct cli_option option_table[] = {
 
     /* Compression */
     {"level", "LEVEL", LEVEL_CHOICES,
-     LEVEL_HELP "The default is archive, or quick if FILE uses it",
+     LEVEL_HELP "The default is standard, or quick if FILE uses it",
      FIELD(level), KNOWN_BY(MERGE), 0, OPTION_CHOICE},
     {"level", "LEVEL", LEVEL_CHOICES,
-     LEVEL_HELP "The default is archive, or edge with --prior", FIELD(level),
+     LEVEL_HELP "The default is standard, or edge with --prior", FIELD(level),
      KNOWN_BY(COMPRESS), 0, OPTION_CHOICE},
     {"level", "LEVEL", LEVEL_CHOICES,
-     LEVEL_HELP "The default is archive or quick if FILE uses it, otherwise "
-                "edge. Level archive requires a FILE of format 1.1 or later, "
-                "and quick one of format 1.4",
+     LEVEL_HELP "The default is standard, archive or quick if FILE uses it, "
+                "otherwise edge. Level archive requires a FILE of format 1.1 "
+                "or later, quick 1.4 and standard 1.5",
      FIELD(level), KNOWN_BY(APPEND), 0, OPTION_CHOICE},
-    {"level", "LEVEL", LEVEL_CHOICES, LEVEL_HELP "The default is archive",
+    {"level", "LEVEL", LEVEL_CHOICES, LEVEL_HELP "The default is standard",
      FIELD(level), KNOWN_BY(BENCH), 0, OPTION_CHOICE},
     {"level", "LEVEL", "edge=1 fast=0 0=0 1=1",
      "compression level: edge (default) or fast (needs less memory)",

@@ -13,14 +13,14 @@
 #define LEVEL_NOT_GIVEN UINT32_MAX
 
 /*
- * New files are written in lanes, which are read much faster, unless they use
- * a prior, which lanes do not support.
+ * New files get pipeline pages, unless they use a prior, which only the range
+ * coder supports.
  */
 static uint32_t default_level(const struct options *options,
                               enum command_id command) {
     return (command == COMMAND_COMPRESS || command == COMMAND_BENCH) &&
                    options->prior == NULL
-               ? QRES_LEVEL_ARCHIVE
+               ? QRES_LEVEL_STANDARD
                : QRES_LEVEL_DEFAULT;
 }
 

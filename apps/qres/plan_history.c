@@ -123,7 +123,7 @@ static void put_plan(struct plan_use *use) {
         use->item->number, use->key, use->item->size, 0, true, use->plan};
 
     platform_mutex_lock(&history->lock);
-    made.serial = made.plan.pages.size != 0 ? ++history->serial : 0;
+    made.serial = made.plan.packed.size != 0 ? ++history->serial : 0;
     set_record(history, made);
     platform_mutex_unlock(&history->lock);
     use->plan = (struct table_plan){0};
@@ -165,7 +165,7 @@ int plan_use_take(struct plan_use *use, struct pack_job *job) {
 
 void plan_use_end(struct plan_use *use, bool is_packed) {
     if (!is_packed ||
-        use->plan.pages.size + use->plan.dialect.head.size > PLAN_SIZE_MAX) {
+        use->plan.packed.size + use->plan.dialect.head.size > PLAN_SIZE_MAX) {
         table_plan_free(&use->plan);
     }
     if (use->history != NULL) {

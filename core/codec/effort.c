@@ -9,7 +9,6 @@
 
 /* Settings that several rows share. */
 #define STRONG_RELATIONS .key_share = 32, .strong_share = 2, .relation_share = 2
-#define WEAK_RELATIONS   .key_share = 8, .strong_share = 8, .relation_share = 32
 #define SYMBOL_SEARCH                                                          \
     .lanes_rows_min = QRES_LANES_ROWS_MIN,                                     \
     .predictor_max = QRES_REFERENCES_MAX, .uses_contexts = 1,                  \
@@ -20,16 +19,20 @@
                                      .page_share = 32
 #define BRIEF_SEARCH                                                           \
     .is_brief = 1, .regroups = 1, .trusts_samples = 1, .prunes = 1
-#define TABLE_SEARCH                                                           \
-    BRIEF_SEARCH, .quick_share = 100, .predictor_max = 3,                      \
-                  .predicted_cost_min = 64, .budget = 24, .reserve_share = 4,  \
-                  .step_share = 32, .match_share = 64, .match_bits = 32,       \
-                  .tiny_size = 240, .small_share = 32, .leaf_rows_min = 256,   \
-                  .doubts_segments = 1, .prices_formulas = 1,                  \
-                  .hope_share = 16, .range_bits_max = 4, .prefers_ranks = 1
 #define BRIEF_TEXT                                                             \
     .trusts_parser = 1, .parses_apart = 1, .prefers_patterns = 1,              \
     .pattern_uses_min = 8
+#define TABLE_SEARCH                                                           \
+    BRIEF_SEARCH, BRIEF_TEXT,                                                  \
+        .quick_share = 100, .lanes_rows_min = 256, .key_share = 8,             \
+        .strong_share = 8, .reach_rows = 2048, .predicted_cost_min = 64,       \
+        .budget = 24, .reserve_share = 4, .step_share = 32, .page_share = 128, \
+        .match_share = 64, .match_bits = 32, .tiny_size = 240,                 \
+        .leaf_rows_min = 256, .doubts_segments = 1, .grid_bits_min = 3,        \
+        .rises_per_fall = 3, .folds = 1, .hope_share = 16,                     \
+        .range_rows_end = 2048, .range_bits_max = 4, .prefers_ranks = 1,       \
+        .unsampled_rows = 512, .long_run_rows = 8192, .run_length = 16,        \
+        .join_rows = 256, .samples_model = 1
 
 const struct effort qres_efforts[EFFORT_COUNT] = {
     [EFFORT_EDGE] = {EDGE_SEARCH, .join_rows = 2048},
@@ -40,33 +43,21 @@ const struct effort qres_efforts[EFFORT_COUNT] = {
                       .lanes_rows_min = QRES_LANES_ROWS_MIN, .quick_share = 10,
                       .reach_rows = 4096, .predictor_max = QRES_REFERENCES_MAX,
                       .budget = 7, .step_share = 12, .page_share = 16,
-                      .match_share = 256, .match_bits = 64, .small_share = 3,
+                      .match_share = 256, .match_bits = 64,
                       .leaf_rows_min = QRES_LANES_ROWS_MIN, .grid_bits_min = 5,
                       .range_rows_end = 2048, .hope_share = 8,
                       .rises_per_fall = 8, .screens = 1},
-    [EFFORT_RECORDER] = {BRIEF_SEARCH, STRONG_RELATIONS,
-                         .lanes_rows_min = QRES_LANES_ROWS_MIN,
-                         .reach_rows = 2048,
-                         .predictor_max = QRES_REFERENCES_MAX, .budget = 12,
-                         .reserve_share = 4, .step_share = 32, .page_share = 32,
-                         .match_share = 256, .match_bits = 32, .tiny_size = 240,
-                         .range_rows_end = 2048, .hope_share = 8,
-                         .grid_bits_min = 5, .rises_per_fall = 8},
-    [EFFORT_TABLE] = {TABLE_SEARCH, WEAK_RELATIONS, BRIEF_TEXT,
-                      .small_kind = EFFORT_SMALL, .large_kind = EFFORT_LARGE,
-                      .lanes_rows_min = 256, .reach_rows = 2048,
-                      .page_share = 128, .grid_bits_min = 3,
-                      .rises_per_fall = 3, .folds = 1, .unsampled_rows = 512,
-                      .long_run_rows = 8192, .run_length = 16, .join_rows = 256,
-                      .samples_model = 1, .range_rows_end = 2048},
-    [EFFORT_SMALL] = {TABLE_SEARCH, WEAK_RELATIONS, .large_kind = EFFORT_LARGE,
-                      .lanes_rows_min = QRES_LANES_ROWS_MIN, .page_share = 128,
-                      .grid_bits_min = 3, .rises_per_fall = 3, .folds = 1,
-                      .range_rows_end = 2048},
-    [EFFORT_LARGE] = {TABLE_SEARCH, STRONG_RELATIONS, .lanes_rows_min = 256,
-                      .reach_rows = 2048, .predictor_share = 24,
-                      .page_share = 16, .grid_bits_min = 5, .rises_per_fall = 8,
-                      .slow_step_share = 12, .range_rows_end = 256},
+    [EFFORT_BRIEF] = {BRIEF_SEARCH, STRONG_RELATIONS,
+                      .lanes_rows_min = QRES_LANES_ROWS_MIN, .reach_rows = 2048,
+                      .predictor_max = QRES_REFERENCES_MAX, .budget = 12,
+                      .reserve_share = 4, .step_share = 32, .page_share = 32,
+                      .match_share = 256, .match_bits = 32, .tiny_size = 240,
+                      .range_rows_end = 2048, .hope_share = 8,
+                      .grid_bits_min = 5, .rises_per_fall = 8},
+    [EFFORT_TABLE] = {TABLE_SEARCH, .relation_share = 32, .predictor_max = 3,
+                      .search_bits = 2},
+    [EFFORT_STANDARD] = {TABLE_SEARCH, .relation_share = 8, .predictor_max = 2,
+                         .search_bits = 32},
     [EFFORT_BEST] = {SYMBOL_SEARCH, .key_share = 4, .strong_share = 4,
                      .relation_share = 64, .is_thorough = 1, .budget = 48,
                      .reserve_share = 4, .step_share = 40, .page_share = 128,
@@ -74,8 +65,9 @@ const struct effort qres_efforts[EFFORT_COUNT] = {
 };
 
 const struct effort *qres_effort_from_level(unsigned level) {
-    return &qres_efforts[level == QRES_LEVEL_ARCHIVE ? EFFORT_TABLE
-                         : level == QRES_LEVEL_QUICK ? EFFORT_QUICK
-                         : level == QRES_LEVEL_BEST  ? EFFORT_BEST
-                                                     : EFFORT_EDGE];
+    return &qres_efforts[level == QRES_LEVEL_STANDARD  ? EFFORT_STANDARD
+                         : level == QRES_LEVEL_ARCHIVE ? EFFORT_TABLE
+                         : level == QRES_LEVEL_QUICK   ? EFFORT_QUICK
+                         : level == QRES_LEVEL_BEST    ? EFFORT_BEST
+                                                       : EFFORT_EDGE];
 }

@@ -232,7 +232,7 @@ static void decode_page(void *context, uint32_t index, uint32_t worker) {
         return;
     }
     page->error = QRES_OK;
-    if (page->size != 0 && page->bytes[0] == QRES_METHOD_TRANSFORMED) {
+    if (qres_transform_has_steps(page->bytes, page->size)) {
         if (decoder->level_end <= QRES_LEVEL_EDGE ||
             rows * (decoder->schema.column_count + QRES_TRANSFORM_CELLS) >
                 decoder->cell_max) {

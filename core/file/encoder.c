@@ -102,10 +102,6 @@ static void gather(struct qres_encoder *encoder, uint32_t row_count) {
         slot->changed = 0;
         slot->settled = 0;
         slot->mended = 0;
-        slot->is_searched = 0;
-        slot->excess = 0;
-        slot->drift = 0;
-        slot->planned_size = SIZE_MAX;
         slot->reference_count = 0;
         if (stream->column.type == QRES_TYPE_BYTES) {
             memset(&slot->front, 0, sizeof slot->front);

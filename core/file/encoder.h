@@ -13,6 +13,7 @@
 #include "tasks.h"
 #include "index.h"
 
+#include "internal/pipeline.h"
 #include "internal/task_graph.h"
 #include "internal/transform_search.h"
 
@@ -22,40 +23,13 @@ struct stream_column {
     int64_t *alphabet;         /* [alphabet_max] of one found in another ring */
     const uint8_t *blob;       /* of QRES_TYPE_BYTES, the caller's */
     size_t blob_size;
-    uint32_t escapes_q16;     /* share of cells that escaped when last chosen */
-    uint8_t known;            /* there is a front end */
-    uint8_t given;            /* by the caller: it stays */
-    uint8_t fresh;            /* in the group that is coded now */
-    uint8_t is_planned;       /* the fresh one is that of the plan */
-    uint8_t is_source;        /* another column refers to it */
-    uint8_t is_text;          /* see qres_encoder_mark_text */
-    struct column_plan *plan; /* if the encoder has_plan */
-    uint32_t slack;    /* bytes by which a page may exceed its estimate */
-    uint32_t size_min; /* of a page that is worth a search */
-};
-
-/* How to encode cells of one type and scale, and the page that showed it. */
-struct page_plan {
-    struct step_tree tree;   /* empty: an ordinary page */
-    struct page_choice page; /* of the ordinary page */
-    uint8_t type;
-    uint8_t scale;
-    uint8_t has_operands; /* the tree reads the cells of references */
-    uint8_t has_front;    /* 0: it had a dictionary, or was the caller's */
-    struct qres_front front;
-    uint32_t escapes_q16;
-    uint32_t rows; /* 0: there is no plan */
-    uint32_t size;
-    uint32_t rival_size; /* of the ordinary page */
-    uint32_t repeats;
-    uint32_t activity; /* see encoder_plan.c */
-};
-
-/* A few long numbers change a column's type or scale, so it goes to and fro. */
-#define PAGE_PLAN_COUNT 3
-
-struct column_plan {
-    struct page_plan pages[PAGE_PLAN_COUNT]; /* the newest first */
+    uint32_t escapes_q16; /* share of cells that escaped when last chosen */
+    uint8_t known;        /* there is a front end */
+    uint8_t given;        /* by the caller: it stays */
+    uint8_t fresh;        /* in the group that is coded now */
+    uint8_t is_source;    /* another column refers to it */
+    uint8_t is_text;      /* see qres_encoder_mark_text */
+    uint8_t is_searched_in_vain; /* no tree has clearly beaten the pipeline */
 };
 
 /* A column in one group of the ring. */
@@ -66,20 +40,14 @@ struct slot {
     int16_t *signal;     /* [rows] of the page, for columns that refer to it */
     const uint8_t *page; /* in `memory`, or a blob */
     size_t size;
-    size_t planned_size;     /* by the column's plan, if it has one */
-    size_t saving;           /* bytes, by a transformed page */
-    struct qres_front front; /* of the page */
+    struct qres_front front;                  /* of the page */
     uint16_t references[QRES_REFERENCES_MAX]; /* likewise */
     uint8_t reference_count;
     struct qres_index_column measured;
-    struct page_choice choice; /* of the ordinary page */
     uint32_t escapes;
-    uint32_t drift;  /* bytes by which it differs from the searched page */
-    uint32_t excess; /* bytes above its estimate that a relation might save */
     int error;
-    uint8_t is_searched; /* the column's plan was renewed here */
-    uint8_t coded;       /* with the front end in force */
-    uint8_t changed;     /* a front end was found here */
+    uint8_t coded;   /* with the front end in force */
+    uint8_t changed; /* a front end was found here */
     uint8_t settled; /* coded, or coded again, while its group was settled */
     uint8_t mended;  /* the decoder gave other cells: it is plain now */
 };
@@ -101,7 +69,7 @@ struct workbench {
     int16_t *signal; /* [rows] of a page that is checked */
     uint8_t *transform_work; /* [QRES_TRANSFORM_ENCODE_SIZE] */
     void *page_trial;        /* [PAGE_TRIAL_SIZE] */
-    struct step_tree *tree;  /* of the last transformed page that was kept */
+    struct key_order order;  /* for pipeline pages */
 };
 
 struct qres_encoder {
@@ -129,13 +97,14 @@ struct qres_encoder {
     uint64_t offset; /* file offset of what comes next */
     uint64_t schema_offset;
     uint64_t index_offset; /* of the last INDEX, 0 = none */
+    uint64_t row_bytes_q8; /* the least since the references were found */
     size_t row_size;
     struct qres_crew crew;
     task_graph_run *run_graph; /* or NULL */
     struct qres_prior prior;   /* of all columns */
     uint32_t rows;
     uint32_t row_count;    /* pushed of the next group */
-    uint32_t planned_rows; /* of the row group that made the plan; 0: none */
+    uint32_t related_rows; /* of the row group that showed the references */
     uint16_t page;         /* the column that is pulled */
     uint16_t gathered;     /* groups */
     uint16_t emitted;      /* of them */
@@ -153,8 +122,7 @@ struct qres_encoder {
     _Bool is_append : 1;
     _Bool magic_due : 1;   /* nothing was written yet */
     _Bool is_relinked : 1; /* the references are new in this row group */
-    _Bool has_plan : 1;    /* 0: every page is searched */
-    _Bool is_loaded : 1;   /* the plan has not met a row group yet */
+    _Bool is_pipeline : 1; /* see encoder_pipeline.c */
     _Bool is_swift : 1;    /* there may be swift pages */
 };
 
@@ -175,30 +143,31 @@ int qres_encoder_code(struct qres_encoder *encoder);
 /* Finds what columns refer to, by a group whose front ends are known. */
 int qres_encoder_link(struct qres_encoder *encoder,
                       const struct gathered *group);
-/* Drops the linear predictors that save too little for the pages that they make
- * a reader decode. Returns 1 if the column's page must be encoded again. */
-int qres_encoder_unlink(const struct qres_encoder *encoder,
-                        const struct gathered *group, uint32_t index,
-                        struct qres_page_input *input,
-                        const struct workbench *bench);
-/* Adds keys and formulas to the references in encoder->schema. */
+/* Adds keys and formulas to the references in encoder->schema; for pipeline
+ * pages, it finds all references. */
 void qres_encoder_relate(struct qres_encoder *encoder,
                          const struct gathered *group);
+/* Describes a column of a row group to the page encoders. */
+void qres_encoder_page_input(const struct qres_encoder *encoder,
+                             const struct gathered *group, uint32_t index,
+                             struct qres_page_input *input);
+/* Completes an input that has its page. */
+void qres_encoder_transform_input(const struct qres_encoder *encoder,
+                                  const struct gathered *group, uint32_t index,
+                                  const struct workbench *bench,
+                                  struct qres_transform_input *input);
+/* Records a column's transform, references and statistics beside its page. */
+void qres_encoder_finish_slot(const struct qres_encoder *encoder,
+                              const struct gathered *group, uint32_t index);
+/* Encodes the pages of one row group, if the encoder is_pipeline. */
+void qres_encoder_code_pipeline(struct qres_encoder *encoder,
+                                const struct gathered *group);
 /* Replaces a column's page and signal, and returns 1, if another page is
  * better. It may be larger by the bytes that are `saved` in the schema. */
 int qres_encoder_transform(const struct qres_encoder *encoder,
                            const struct gathered *group, uint32_t index,
                            const struct qres_page_input *page, size_t saved,
                            const struct workbench *bench);
-/* Sets a column's page and signal by the tree of its plan. Returns 0 if that
- * gives no page, or none that is smaller than one which the slot has. */
-int qres_encoder_apply_tree(const struct qres_encoder *encoder,
-                            const struct gathered *group, uint32_t index,
-                            const struct qres_page_input *page,
-                            const struct workbench *bench);
-/* Chooses the settings of the search by the size of a row group. */
-void qres_encoder_adapt(const struct qres_encoder *encoder,
-                        const struct gathered *group);
 /* The page of a slot as a reader gets it; plain if that is not its cells. */
 void qres_encoder_check_slot(const struct qres_encoder *encoder,
                              struct stream_column *stream, struct slot *slot,
@@ -208,30 +177,5 @@ void qres_encoder_check_slot(const struct qres_encoder *encoder,
 void qres_encoder_gather(struct qres_encoder *encoder);
 /* Puts the next group, or what ends the file, where it is pulled from. */
 void qres_encoder_emit(struct qres_encoder *encoder);
-
-/* ---- encoder_plan.c: these require has_plan ------------------------------ */
-
-/* The plan for the present type and scale of a column, or NULL. */
-struct page_plan *qres_encoder_plan_find(const struct qres_encoder *encoder,
-                                         uint32_t index);
-/* Whether there is a plan, and it was made for about as many rows. */
-int qres_encoder_plan_suits(const struct qres_encoder *encoder,
-                            const struct gathered *group);
-/* Whether a slot's page is like that of its plan. Sets slot->drift. */
-int qres_encoder_plan_holds(const struct qres_encoder *encoder, uint32_t index,
-                            const struct qres_page_input *input,
-                            struct slot *slot, const struct workbench *bench);
-/* Makes a page that was just searched the plan of its column. */
-void qres_encoder_plan_record(const struct qres_encoder *encoder,
-                              const struct gathered *group, uint32_t index,
-                              const struct qres_page_input *input,
-                              const struct workbench *bench);
-/* Whether a settled row group calls for a search of all its columns. */
-int qres_encoder_plan_is_outgrown(const struct qres_encoder *encoder,
-                                  const struct gathered *group);
-/* Starts the search of all columns and relations, and ends it. */
-void qres_encoder_plan_clear(struct qres_encoder *encoder);
-void qres_encoder_plan_finish(struct qres_encoder *encoder,
-                              const struct gathered *group);
 
 #endif

@@ -92,7 +92,7 @@ void qres_encoder_check_slot(const struct qres_encoder *encoder,
 
     /* A transformed page was decoded when it was chosen. */
     if (!encoder->checks || slot->error != QRES_OK ||
-        slot->memory[0] == QRES_METHOD_TRANSFORMED ||
+        qres_transform_has_steps(slot->memory, slot->size) ||
         comes_back(encoder, slot, input, bench)) {
         return;
     }

@@ -72,57 +72,21 @@ static int same_front(const struct qres_front *a, const struct qres_front *b) {
                    a->alphabet_count * sizeof *a->alphabet) == 0);
 }
 
-/* The page of a slot with the front end in force, by slot->choice. */
-static void encode_slot(const struct qres_encoder *encoder, struct slot *slot,
-                        const struct qres_page_input *input,
-                        const struct workbench *bench) {
+/* The page of a slot with the front end in force. */
+static void code_slot(const struct qres_encoder *encoder, struct slot *slot,
+                      const struct qres_page_input *input,
+                      const struct workbench *bench) {
     struct qres_page_summary summary;
-    struct qres_writer out;
 
     QRES_ASSERT(input->count >= 1 && input->count <= encoder->rows);
-    qres_writer_init(&out, slot->memory, encoder->page_max);
-    slot->error = qres_page_encode_chosen(input, encoder->effort, &slot->choice,
-                                          bench->work, &out, &summary);
+    slot->error =
+        qres_page_encode_with(input, encoder->effort, bench->work, slot->memory,
+                              encoder->page_max, &summary);
     slot->size = summary.size;
     slot->escapes = summary.escapes;
     slot->coded = 1;
     slot->settled = 1;
     QRES_ASSERT(slot->error != QRES_OK || slot->size <= encoder->page_max);
-}
-
-/* The same by the best method. */
-static void code_slot(const struct qres_encoder *encoder, struct slot *slot,
-                      const struct qres_page_input *input,
-                      const struct workbench *bench) {
-    memset(&slot->choice, 0, sizeof slot->choice);
-    encode_slot(encoder, slot, input, bench);
-}
-
-/* Encodes a page by the plan. Sets slot->coded if that was possible. */
-static void apply_plan(const struct qres_encoder *encoder,
-                       const struct gathered *group, uint32_t index,
-                       const struct qres_page_input *input,
-                       const struct workbench *bench) {
-    const struct page_plan *plan = qres_encoder_plan_find(encoder, index);
-    struct slot *slot = &group->slots[index];
-    int is_constant = memcmp(input->cells, input->cells + 1,
-                             (input->count - 1) * sizeof *input->cells) == 0;
-
-    slot->coded = 0;
-    /* The stretches of an array differ too much for one method. */
-    if (is_constant || (plan != NULL && encoder->effort->screens)) {
-        code_slot(encoder, slot, input, bench);
-    } else if (plan != NULL && plan->tree.size == 0) {
-        slot->choice = plan->page;
-        encode_slot(encoder, slot, input, bench);
-    }
-    if (!is_constant && plan != NULL && plan->tree.size != 0 &&
-        qres_encoder_apply_tree(encoder, group, index, input, bench)) {
-        slot->error = QRES_OK;
-        slot->escapes = 0;
-        slot->coded = 1;
-        slot->settled = 1;
-    }
 }
 
 /* The signal of a page that was coded without giving it: once more, with it. */
@@ -190,9 +154,9 @@ static void drop_alphabet(const struct qres_encoder *encoder,
     }
 }
 
-static void fill_input(const struct qres_encoder *encoder,
-                       const struct gathered *group, uint32_t index,
-                       struct qres_page_input *input) {
+void qres_encoder_page_input(const struct qres_encoder *encoder,
+                             const struct gathered *group, uint32_t index,
+                             struct qres_page_input *input) {
     const struct qres_column *column = &encoder->streams[index].column;
 
     memset(input, 0, sizeof *input);
@@ -232,13 +196,9 @@ static void foresee(void *context, uint32_t index, uint32_t worker) {
 
     index %= count;
     if (has_turn(coding, index)) {
-        fill_input(encoder, group, index, &input);
-        if (encoder->has_plan) {
-            apply_plan(encoder, group, index, &input, bench);
-        } else {
-            code_slot(encoder, &group->slots[index], &input, bench);
-        }
-        if (!encoder->has_plan && encoder->plans != NULL) {
+        qres_encoder_page_input(encoder, group, index, &input);
+        code_slot(encoder, &group->slots[index], &input, bench);
+        if (encoder->plans != NULL) {
             (void)qres_encoder_transform(encoder, group, index, &input, 0,
                                          bench);
         }
@@ -252,22 +212,13 @@ static void know(void *context, uint32_t index, uint32_t worker) {
     const struct qres_encoder *encoder = coding->encoder;
     const struct gathered *group = &encoder->ring[coding->group];
     struct stream_column *stream = &encoder->streams[index];
-    const struct page_plan *plan;
     struct qres_front front;
 
     if (stream->known || stream->column.type == QRES_TYPE_BYTES) {
         return;
     }
-    plan = encoder->planned_rows != 0 ? qres_encoder_plan_find(encoder, index)
-                                      : NULL;
-    stream->is_planned = plan != NULL && plan->has_front;
-    if (stream->is_planned) {
-        front = plan->front;
-        stream->escapes_q16 = plan->escapes_q16;
-    } else {
-        detect(encoder, stream, &group->slots[index], group->row_count,
-               &encoder->benches[worker], &front);
-    }
+    detect(encoder, stream, &group->slots[index], group->row_count,
+           &encoder->benches[worker], &front);
     adopt_front(stream, &group->slots[index], &front);
     stream->fresh = 1;
 }
@@ -337,7 +288,7 @@ static void transform_slot(const struct coding *coding, uint32_t index,
     struct qres_transform_plan *plan = &encoder->plans[index];
     struct slot *slot = &group->slots[index];
     struct qres_writer dictionary;
-    int is_first = slot->changed || encoder->is_relinked || encoder->has_plan;
+    int is_first = slot->changed || encoder->is_relinked;
     unsigned used;
 
     qres_writer_init(&dictionary, bench->trial, encoder->trial_max);
@@ -367,17 +318,11 @@ static void transform_slot(const struct coding *coding, uint32_t index,
     }
 }
 
-/* What the page means for the groups behind it, and for INDEX. */
-static void finish_slot(const struct coding *coding, uint32_t index) {
-    const struct qres_encoder *encoder = coding->encoder;
-    const struct gathered *group = &encoder->ring[coding->group];
+void qres_encoder_finish_slot(const struct qres_encoder *encoder,
+                              const struct gathered *group, uint32_t index) {
     const struct stream_column *stream = &encoder->streams[index];
     struct slot *slot = &group->slots[index];
 
-    for (uint32_t g = coding->group + 1;
-         (slot->changed || slot->is_searched) && g < encoder->gathered; g++) {
-        encoder->ring[g].slots[index].coded = 0;
-    }
     slot->front = stream->column.front;
     slot->reference_count = stream->column.reference_count;
     memcpy(slot->references, stream->column.references,
@@ -388,36 +333,8 @@ static void finish_slot(const struct coding *coding, uint32_t index) {
 
 static int has_many_escapes(const struct stream_column *stream,
                             const struct slot *slot, uint32_t row_count) {
-    return (!stream->fresh || stream->is_planned) && !stream->given &&
+    return !stream->fresh && !stream->given &&
            escape_share(slot, row_count) > 2 * stream->escapes_q16 + 65536 / 32;
-}
-
-/* Returns 1 if the column's plan gives a page within its estimate. */
-static int follow_plan(const struct coding *coding, uint32_t index,
-                       const struct qres_page_input *input,
-                       const struct workbench *bench) {
-    const struct qres_encoder *encoder = coding->encoder;
-    const struct gathered *group = &encoder->ring[coding->group];
-    struct stream_column *stream = &encoder->streams[index];
-    struct slot *slot = &group->slots[index];
-
-    if (!slot->coded || leans_on_settled(group, &stream->column)) {
-        apply_plan(encoder, group, index, input, bench);
-    }
-    slot->planned_size = slot->coded ? slot->size : SIZE_MAX;
-    if (!slot->coded || slot->error != QRES_OK ||
-        has_many_escapes(stream, slot, group->row_count) ||
-        !qres_encoder_plan_holds(encoder, index, input, slot, bench)) {
-        slot->coded = 0;
-        return 0;
-    }
-    if (stream->fresh && slot->memory[0] == QRES_METHOD_TRANSFORMED) {
-        stream->column.front.alphabet = NULL;
-        stream->column.front.alphabet_count = 0;
-    } else if (stream->fresh && stream->column.front.alphabet_count != 0) {
-        drop_alphabet(encoder, stream, slot, input, bench);
-    }
-    return 1;
 }
 
 /* Tries the methods, references, transforms and steps that suit a column. */
@@ -429,11 +346,6 @@ static void search_page(const struct coding *coding, uint32_t index,
     struct stream_column *stream = &encoder->streams[index];
     struct slot *slot = &group->slots[index];
 
-    if (stream->is_planned) {
-        detect(encoder, stream, slot, group->row_count, bench, &slot->front);
-        adopt_front(stream, slot, &slot->front);
-        stream->is_planned = 0;
-    }
     if (encoder->plans != NULL && encoder->is_relinked) {
         stream->column.reference_count = encoder->plans[index].signal_count;
     }
@@ -444,14 +356,8 @@ static void search_page(const struct coding *coding, uint32_t index,
         stream->column.front.alphabet_count != 0) {
         drop_alphabet(encoder, stream, slot, input, bench);
     }
-    /* The operands of a plan's relations are among its references. */
-    if (stream->fresh && slot->error == QRES_OK && encoder->planned_rows == 0) {
+    if (stream->fresh && slot->error == QRES_OK) {
         drop_references(encoder, stream, slot, input, bench);
-    }
-    if (encoder->is_relinked && encoder->effort->predictor_share != 0 &&
-        slot->error == QRES_OK &&
-        qres_encoder_unlink(encoder, group, index, input, bench)) {
-        code_slot(encoder, slot, input, bench);
     }
     if (slot->error == QRES_OK &&
         has_many_escapes(stream, slot, group->row_count)) {
@@ -463,9 +369,6 @@ static void search_page(const struct coding *coding, uint32_t index,
     }
     if (encoder->plans != NULL && slot->settled) {
         transform_slot(coding, index, input, bench);
-    }
-    if (encoder->has_plan && slot->error == QRES_OK) {
-        qres_encoder_plan_record(encoder, group, index, input, bench);
     }
 }
 
@@ -482,18 +385,19 @@ static void settle(void *context, uint32_t index, uint32_t worker) {
     if (!has_turn(coding, index)) {
         return;
     }
-    fill_input(encoder, group, index, &input);
-    if (encoder->planned_rows == 0 ||
-        !follow_plan(coding, index, &input, bench)) {
-        search_page(coding, index, &input, bench);
-    }
+    qres_encoder_page_input(encoder, group, index, &input);
+    search_page(coding, index, &input, bench);
     qres_encoder_check_slot(encoder, stream, slot, &input, bench);
-    if (stream->fresh && !stream->is_planned) {
+    if (stream->fresh) {
         stream->escapes_q16 = escape_share(slot, group->row_count);
     }
     stream->fresh = 0;
-    stream->is_planned = 0;
-    finish_slot(coding, index);
+    /* Later row groups were coded with the old front end. */
+    for (uint32_t g = coding->group + 1; slot->changed && g < encoder->gathered;
+         g++) {
+        encoder->ring[g].slots[index].coded = 0;
+    }
+    qres_encoder_finish_slot(encoder, group, index);
 }
 
 static int all_known(const struct qres_encoder *encoder) {
@@ -589,7 +493,7 @@ static int know_columns(struct coding *coding) {
 
     if (!all_known(encoder)) {
         crew_run(&encoder->crew, know, coding, encoder->schema.column_count);
-        if (!encoder->no_cross && encoder->planned_rows == 0) {
+        if (!encoder->no_cross) {
             error = qres_encoder_link(encoder, &encoder->ring[coding->group]);
         }
         encoder->linked = 1;
@@ -670,67 +574,34 @@ static void settle_format(struct qres_encoder *encoder) {
     }
 }
 
-static void restart_search(const struct coding *coding) {
+/* `*is_foreseen`: the pages of the remaining groups were coded side by side. */
+static int settle_group(struct coding *coding, int *is_foreseen) {
     struct qres_encoder *encoder = coding->encoder;
+    uint32_t count = encoder->schema.column_count;
+    int error;
 
-    qres_encoder_plan_clear(encoder);
-    for (uint32_t g = coding->group; g < encoder->gathered; g++) {
-        for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
-            encoder->ring[g].slots[i].coded = 0;
-        }
+    if (!*is_foreseen && all_known(encoder)) {
+        qres_encoder_gather(encoder);
+        run_by_depth(coding, foresee,
+                     (encoder->gathered - coding->group) * count);
+        *is_foreseen = 1;
     }
-}
-
-/* Discards a plan that was not made for a row group like this one. */
-static void check_plan(const struct coding *coding) {
-    struct qres_encoder *encoder = coding->encoder;
-    const struct gathered *group = &encoder->ring[coding->group];
-
-    if (!qres_encoder_plan_suits(encoder, group)) {
-        restart_search(coding);
-    } else if (encoder->is_loaded) {
-        qres_encoder_adapt(encoder, group);
-    }
-    encoder->is_loaded = 0;
-}
-
-static int settle_pages(struct coding *coding) {
-    struct qres_encoder *encoder = coding->encoder;
-    const struct gathered *group = &encoder->ring[coding->group];
-    int error = know_columns(coding);
-
+    error = know_columns(coding);
     if (error != QRES_OK) {
         return error;
     }
-    run_by_depth(coding, settle, encoder->schema.column_count);
-    if (encoder->has_plan && encoder->planned_rows == 0) {
-        qres_encoder_plan_finish(encoder, group);
-    }
+    run_by_depth(coding, settle, count);
     encoder->is_relinked = 0;
-    return QRES_OK;
-}
-
-static int settle_group(struct coding *coding) {
-    struct qres_encoder *encoder = coding->encoder;
-    struct gathered *group = &encoder->ring[coding->group];
-    int was_planned = encoder->planned_rows != 0;
-    int error = settle_pages(coding);
-
-    if (error == QRES_OK && was_planned &&
-        qres_encoder_plan_is_outgrown(encoder, group)) {
-        for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
-            group->slots[i].planned_size = group->slots[i].size;
-        }
-        restart_search(coding);
-        error = settle_pages(coding);
+    error = check_group(encoder, &encoder->ring[coding->group]);
+    if (error == QRES_OK && encoder->magic_due && coding->group == 0) {
+        settle_format(encoder);
     }
-    return error == QRES_OK ? check_group(encoder, group) : error;
+    return error;
 }
 
 int qres_encoder_code(struct qres_encoder *encoder) {
-    uint32_t count = encoder->schema.column_count;
     struct coding coding = {encoder, 0, 0};
-    int foreseen = encoder->gathered == 1;
+    int is_foreseen = encoder->gathered == 1;
     int error = QRES_OK;
 
     QRES_ASSERT(encoder->gathered >= 1 &&
@@ -738,18 +609,11 @@ int qres_encoder_code(struct qres_encoder *encoder) {
     QRES_ASSERT(encoder->out_end == 0);
     for (; error == QRES_OK && coding.group < encoder->gathered;
          coding.group++) {
-        if (encoder->has_plan) {
-            check_plan(&coding);
-        }
-        if (!foreseen && all_known(encoder)) {
-            qres_encoder_gather(encoder);
-            run_by_depth(&coding, foresee,
-                         (encoder->gathered - coding.group) * count);
-            foreseen = 1;
-        }
-        error = settle_group(&coding);
-        if (error == QRES_OK && encoder->magic_due && coding.group == 0) {
-            settle_format(encoder);
+        if (encoder->is_pipeline) {
+            qres_encoder_code_pipeline(encoder, &encoder->ring[coding.group]);
+            error = check_group(encoder, &encoder->ring[coding.group]);
+        } else {
+            error = settle_group(&coding, &is_foreseen);
         }
     }
     if (error != QRES_OK) {

@@ -84,9 +84,17 @@ static int is_format(unsigned format) {
     return format == 0 || qres_magic_pack_format(magic, format) == QRES_OK;
 }
 
+static int uses_pipeline(const struct qres_encoder_config *config) {
+    return config->level == QRES_LEVEL_STANDARD ||
+           (config->level == QRES_LEVEL_ARCHIVE &&
+            config->transforms == QRES_TRANSFORMS_THOROUGH &&
+            config->format >= QRES_FORMAT_PIPELINE);
+}
+
 /* The lowest version that reads the file. */
 static unsigned needed_format(const struct qres_encoder_config *config) {
-    unsigned least = config->level == QRES_LEVEL_QUICK     ? QRES_FORMAT_QUICK
+    unsigned least = uses_pipeline(config)               ? QRES_FORMAT_PIPELINE
+                     : config->level == QRES_LEVEL_QUICK ? QRES_FORMAT_QUICK
                      : config->level == QRES_LEVEL_ARCHIVE ? QRES_FORMAT_LANES
                                                            : QRES_FORMAT_FIRST;
 
@@ -102,8 +110,8 @@ static int is_columnwise(const struct qres_encoder_config *config) {
 static int check_config(const struct qres_encoder_config *config) {
     if (config->columns == NULL || config->column_count == 0 ||
         config->column_count > QRES_COLUMNS_MAX ||
-        config->level > QRES_LEVEL_QUICK || config->note_size > QRES_NOTE_MAX ||
-        config->note_max > QRES_NOTE_MAX ||
+        config->level > QRES_LEVEL_STANDARD ||
+        config->note_size > QRES_NOTE_MAX || config->note_max > QRES_NOTE_MAX ||
         config->blob_max > QRES_PAYLOAD_MAX ||
         crew_check(&config->crew) != QRES_OK || !is_format(config->format) ||
         !is_format(config->needs) ||
@@ -132,11 +140,12 @@ static size_t alphabet_room(uint32_t rows) {
                : QRES_ALPHABET_MAX;
 }
 
-/* So many groups that each worker has two pages of them. */
+/* So many groups that each worker has two pages of them. A pipeline encodes one
+ * at a time. */
 static uint32_t choose_ring(const struct qres_encoder_config *config) {
     uint32_t wanted = 2 * crew_size(&config->crew);
 
-    return crew_size(&config->crew) == 1
+    return crew_size(&config->crew) == 1 || uses_pipeline(config)
                ? 1
                : (wanted + config->column_count - 1) / config->column_count;
 }
@@ -200,22 +209,18 @@ static void place_benches(struct qres_encoder *encoder, uint32_t count,
     }
 }
 
-static void place_plan(struct qres_encoder *encoder, uint32_t count,
-                       struct carver *carver) {
-    struct column_plan *plans = carve(carver, count, sizeof *plans);
-
-    for (uint32_t i = 0; carver->base != NULL && i < count; i++) {
-        encoder->streams[i].plan = memset(&plans[i], 0, sizeof *plans);
-        encoder->has_plan = 1;
-    }
+static int uses_steps(const struct qres_encoder *encoder,
+                      const struct qres_encoder_config *config) {
+    return uses_pipeline(config) ||
+           (config->transforms && !is_columnwise(config) &&
+            (config->format == 0 || config->format >= QRES_FORMAT_TRANSFORMS) &&
+            encoder->rows >= QRES_TRANSFORM_ROWS_MIN);
 }
 
 static void place_transforms(struct qres_encoder *encoder,
                              const struct qres_encoder_config *config,
                              struct carver *carver) {
-    if (!config->transforms || is_columnwise(config) ||
-        (config->format != 0 && config->format < QRES_FORMAT_TRANSFORMS) ||
-        encoder->rows < QRES_TRANSFORM_ROWS_MIN) {
+    if (!uses_steps(encoder, config)) {
         return;
     }
     encoder->plans =
@@ -228,16 +233,13 @@ static void place_transforms(struct qres_encoder *encoder,
         uint8_t *memory = carve(
             carver, PAGE_TRIAL_SIZE + QRES_TRANSFORM_ENCODE_SIZE(encoder->rows),
             1);
-        struct step_tree *tree = carve(carver, 1, sizeof *tree);
+        void *order = carve(carver, 1, KEY_ORDER_SIZE(encoder->rows));
 
         if (carver->base != NULL) {
             encoder->benches[i].page_trial = memory;
             encoder->benches[i].transform_work = memory + PAGE_TRIAL_SIZE;
-            encoder->benches[i].tree = tree;
+            encoder->benches[i].order = key_order_at(order, encoder->rows);
         }
-    }
-    if (config->level == QRES_LEVEL_ARCHIVE) {
-        place_plan(encoder, config->column_count, carver);
     }
 }
 
@@ -326,7 +328,8 @@ static void keep_column(struct qres_encoder *encoder,
 }
 
 /* A front end with a step is the caller's choice, others are looked for. */
-static void take_front(struct stream_column *stream, unsigned level) {
+static void take_front(const struct qres_encoder *encoder,
+                       struct stream_column *stream) {
     struct qres_front *front = &stream->column.front;
 
     stream->given = front->step != 0;
@@ -334,8 +337,9 @@ static void take_front(struct stream_column *stream, unsigned level) {
     if (!stream->given) {
         memset(front, 0, sizeof *front);
     }
-    /* Quick pages choose their own mapping; the schema only has to be valid. */
-    if (!stream->given && level == QRES_LEVEL_QUICK) {
+    /* These pages choose their own mapping; the schema only has to be valid. */
+    if (!stream->given &&
+        (encoder->level == QRES_LEVEL_QUICK || encoder->is_pipeline)) {
         stream->known = 1;
         if (stream->column.type == QRES_TYPE_F32 ||
             stream->column.type == QRES_TYPE_F64) {
@@ -349,18 +353,17 @@ static void choose_effort(const struct qres_encoder_config *config,
     enum effort_kind kind =
         config->level == QRES_LEVEL_BEST ? EFFORT_BEST : EFFORT_EDGE;
 
-    if (config->level == QRES_LEVEL_ARCHIVE) {
+    if (config->level == QRES_LEVEL_STANDARD) {
+        kind = EFFORT_STANDARD;
+    } else if (config->level == QRES_LEVEL_ARCHIVE) {
         kind = config->transforms == QRES_TRANSFORMS_THOROUGH ? EFFORT_TABLE
-               : config->blob_max != 0                        ? EFFORT_RECORDER
+               : config->blob_max != 0                        ? EFFORT_BRIEF
                                                               : EFFORT_ARRAY;
     } else if (config->transforms == QRES_TRANSFORMS_THOROUGH) {
         kind = EFFORT_BEST;
     }
     *effort = qres_efforts[kind];
-    if (config->level == QRES_LEVEL_EDGE) {
-        effort->large_kind = EFFORT_EDGE;
-    }
-    if (config->format < QRES_FORMAT_QUICK) {
+    if (config->format < QRES_FORMAT_QUICK && !uses_pipeline(config)) {
         effort->quick_share = 0;
     }
 }
@@ -379,6 +382,7 @@ int qres_encoder_init(struct qres_encoder **encoder_out,
     memset(encoder, 0, sizeof *encoder);
     error = place(encoder, config, &carver);
     QRES_ASSERT(error == QRES_OK);
+    encoder->is_pipeline = uses_pipeline(config);
     encoder->schema.column_count = config->column_count;
     encoder->schema.version = config->schema_version;
     encoder->schema.note_size = (uint32_t)config->note_size;
@@ -387,7 +391,7 @@ int qres_encoder_init(struct qres_encoder **encoder_out,
         struct stream_column *stream = &encoder->streams[i];
 
         stream->column = config->columns[i];
-        take_front(stream, encoder->level);
+        take_front(encoder, stream);
         stream->column.reference_count = 0;
         stream->column.prior = config->prior.bytes;
         keep_column(encoder, &stream->column);
@@ -448,25 +452,6 @@ static size_t changed_size(const struct qres_encoder *encoder,
     return size;
 }
 
-/* With a plan, only the changed column is searched again, and those dependants
- * whose pages then outgrow their estimates. */
-static void keep_relations(struct qres_encoder *encoder, uint32_t index,
-                           struct qres_column *changed) {
-    const struct stream_column *stream = &encoder->streams[index];
-
-    changed->reference_count = 0;
-    if (encoder->planned_rows == 0 ||
-        (changed->type == QRES_TYPE_BYTES &&
-         (stream->is_source || stream->column.reference_count != 0))) {
-        encoder->planned_rows = 0;
-        encoder->linked = encoder->no_cross;
-        return;
-    }
-    changed->reference_count = stream->column.reference_count;
-    memcpy(changed->references, stream->column.references,
-           sizeof changed->references);
-}
-
 int qres_encoder_change(struct qres_encoder *encoder, uint32_t index,
                         const struct qres_column *changed) {
     struct stream_column *stream;
@@ -496,12 +481,13 @@ int qres_encoder_change(struct qres_encoder *encoder, uint32_t index,
         }
     }
     column.prior = encoder->prior.bytes;
-    keep_relations(encoder, index, &column);
+    column.reference_count = 0;
+    encoder->linked = encoder->no_cross;
     keep_column(encoder, &column);
     encoder->row_size += qres_type_width((enum qres_type)column.type) -
                          qres_type_width((enum qres_type)stream->column.type);
     stream->column = column;
-    take_front(stream, encoder->level);
+    take_front(encoder, stream);
     encoder->schema_due = 1;
     return QRES_OK;
 }

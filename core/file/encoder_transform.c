@@ -7,10 +7,6 @@
 
 #include <string.h>
 
-#define SMALL_ROWS     512
-#define LONG_ROWS      (QRES_ROWS_MAX / 4 * 3)
-#define SMALL_CELLS    (1 << 15)
-#define LARGE_CELLS    (1 << 20)
 #define SCREENED_SHARE 5  /* that a page must save after a screening */
 #define SAVING_MIN     12 /* bytes: less is not worth a newer format */
 
@@ -23,7 +19,6 @@ struct page_trial {
     size_t saved;     /* bytes of the schema that only an ordinary page needs */
     size_t best_size; /* of the slot's page, including those bytes */
     const struct qres_encoder *encoder;
-    struct step_tree tree;
 };
 
 _Static_assert(sizeof(struct page_trial) <= PAGE_TRIAL_SIZE, "workbench");
@@ -35,79 +30,55 @@ static int may_transform(const struct qres_encoder *encoder,
                QRES_TRANSFORM_ROWS_MAX(encoder->schema.column_count);
 }
 
-/* The mean size of a page, roughly, from the signals that linked the columns.
- */
-static uint32_t estimate_page_size(const struct qres_encoder *encoder,
-                                   const struct gathered *group) {
-    enum { PROBES = 64 };
-    size_t rows =
-        group->row_count < QRES_LINK_ROWS ? group->row_count : QRES_LINK_ROWS;
-    uint32_t count = encoder->schema.column_count;
-    uint64_t bits = 0;
-
-    QRES_ASSERT(count != 0);
-    for (uint32_t i = 0; i < count; i++) {
-        for (size_t j = 0; j < PROBES; j++) {
-            bits += qres_bit_length64(
-                qres_zigzag(group->slots[i].signal[j * rows / PROBES]));
-        }
-    }
-    return (uint32_t)(bits * group->row_count / PROBES / 8 / count);
-}
-
-/* A row group of the default length is taken to be followed by more. */
-void qres_encoder_adapt(const struct qres_encoder *encoder,
-                        const struct gathered *group) {
-    struct effort *effort = encoder->effort;
-    uint8_t quick_share = effort->quick_share; /* depends on the format */
-    int is_full =
-        group->row_count >= (uint32_t)QRES_ROWS_DEFAULT_AT(encoder->level);
-    uint32_t cells = group->row_count * encoder->schema.column_count;
-    unsigned kind = 0;
-
-    if (cells > LARGE_CELLS / (is_full ? 4u : 1u)) {
-        kind = effort->large_kind;
-    } else if (cells <= SMALL_CELLS && group->row_count < SMALL_ROWS &&
-               group->row_count < encoder->rows) {
-        kind = effort->small_kind;
-    }
-    if (kind != 0) {
-        *effort = qres_efforts[kind];
-        effort->quick_share = quick_share;
-    }
-}
-
 void qres_encoder_relate(struct qres_encoder *encoder,
                          const struct gathered *group) {
     uint32_t count = encoder->schema.column_count;
     const int64_t **cells = encoder->benches[0].work;
     uint8_t *is_text = (uint8_t *)(cells + count);
-    struct qres_transform_table table = {encoder->schema.columns,
-                                         encoder->plans,
-                                         cells,
-                                         count,
-                                         group->row_count,
-                                         0,
-                                         encoder->blob_max == 0,
-                                         encoder->effort->is_brief};
-    uint32_t size_min =
-        encoder->effort->small_share != 0
-            ? estimate_page_size(encoder, group) / encoder->effort->small_share
-            : 0;
+    const struct qres_transform_table table = {
+        .columns = encoder->schema.columns,
+        .plans = encoder->plans,
+        .cells = cells,
+        .column_count = count,
+        .row_count = group->row_count,
+        .is_thorough = encoder->effort->is_thorough,
+        .keeps_predictors = encoder->blob_max == 0 && !encoder->is_pipeline};
 
-    qres_encoder_adapt(encoder, group);
-    table.is_thorough = encoder->effort->is_thorough;
     for (uint32_t i = 0; i < count; i++) {
         cells[i] = group->slots[i].cells;
         is_text[i] = encoder->streams[i].is_text;
-        encoder->streams[i].size_min = encoder->streams[i].given ? 0 : size_min;
         encoder->plans[i] = (struct qres_transform_plan){
             .signal_count = table.columns[i].reference_count};
     }
-    if (may_transform(encoder, group)) {
+    if (may_transform(encoder, group) && encoder->is_pipeline) {
+        const struct qres_transform_context memory = {
+            .page_work = is_text + (count + 7) / 8 * 8,
+            .work = encoder->benches[0].transform_work};
+
+        qres_pipeline_relate(&table, encoder->effort, is_text, &memory);
+    } else if (may_transform(encoder, group)) {
         qres_transform_relate_with(&table, encoder->effort, is_text,
                                    encoder->benches[0].transform_work);
     }
+}
+
+void qres_encoder_transform_input(const struct qres_encoder *encoder,
+                                  const struct gathered *group, uint32_t index,
+                                  const struct workbench *bench,
+                                  struct qres_transform_input *input) {
+    const struct qres_column *column = input->page.column;
+
+    input->context = (struct qres_transform_context){
+        .page_work = bench->work, .work = bench->transform_work};
+    for (unsigned i = 0; i < column->reference_count; i++) {
+        input->context.cells[i] = group->slots[column->references[i]].cells;
+        input->context.types[i] =
+            encoder->schema.columns[column->references[i]].type;
+    }
+    input->plan = encoder->plans[index];
+    input->rival_size = 0;
+    input->is_thorough = encoder->effort->is_thorough;
+    input->skipped_steps = 0;
 }
 
 /* Decodes the trial for its signal, and compares the cells. */
@@ -149,23 +120,17 @@ static size_t size_limit(const struct page_trial *trial) {
     return limit < raw ? limit : raw;
 }
 
-/* Encodes a page of at most `limit` bytes by trial->tree, or by a search if
- * that is empty. Returns 1 if it is better, and then replaces the slot's. */
-static int replace_page(struct page_trial *trial, size_t limit,
+/* Returns 1 if a search finds a better page, which replaces the slot's. */
+static int improve_slot(struct page_trial *trial,
                         const struct workbench *bench) {
-    const struct qres_encoder *encoder = trial->encoder;
     struct slot *slot = trial->slot;
-    size_t rival_size = trial->input.rival_size + trial->saved;
-    struct qres_writer out;
 
-    qres_writer_init(&out, bench->trial, limit);
-    if (qres_transform_encode_tree(&trial->input, encoder->effort,
-                                   encoder->has_plan ? &trial->tree : NULL,
-                                   &out) != QRES_OK ||
-        out.position >= trial->best_size) {
+    if (qres_transform_encode_with(&trial->input, trial->encoder->effort, 0,
+                                   bench->trial, size_limit(trial),
+                                   &trial->size) != QRES_OK ||
+        trial->size >= trial->best_size) {
         return 0;
     }
-    trial->size = out.position;
     if (!is_restored(trial, bench)) {
         slot->mended = 1;
         return 0;
@@ -173,26 +138,14 @@ static int replace_page(struct page_trial *trial, size_t limit,
     memcpy(slot->memory, bench->trial, trial->size);
     memcpy(slot->signal, bench->signal,
            trial->input.page.count * sizeof *slot->signal);
-    slot->saving = rival_size > trial->size ? rival_size - trial->size : 0;
     slot->size = trial->size;
     trial->best_size = trial->size;
     return 1;
 }
 
-/* Returns 1 if a search finds a better page, which replaces the slot's. */
-static int improve_slot(struct page_trial *trial,
-                        const struct workbench *bench) {
-    trial->tree.size = 0;
-    if (!replace_page(trial, size_limit(trial), bench)) {
-        return 0;
-    }
-    *bench->tree = trial->tree;
-    return 1;
-}
-
 /*
  * The search prunes by the sizes of its leaves, so better leaves can lead to a
- * worse tree. Level 2 therefore also searches with the default level's leaves.
+ * worse tree. Level 2 therefore also searches with the leaves of level archive.
  */
 static int improve_as_archive(const struct qres_encoder *encoder,
                               struct page_trial *trial,
@@ -217,134 +170,29 @@ static int improve_as_archive(const struct qres_encoder *encoder,
     return 1;
 }
 
-/*
- * Searches again without the steps that decode slowest, and keeps the result if
- * it is only a little larger.
- */
-static void avoid_slow_steps(struct page_trial *trial,
-                             const struct workbench *bench) {
-    enum { SLOW = 1 << QRES_TRANSFORM_GRID | 1 << QRES_TRANSFORM_KEY };
-    const struct slot *slot = trial->slot;
-    unsigned share = trial->encoder->effort->slow_step_share;
-
-    if (share != 0 &&
-        (qres_transform_steps(slot->memory, slot->size) & SLOW) != 0) {
-        trial->best_size += trial->best_size / share + SAVING_MIN;
-        trial->input.skipped_steps = SLOW;
-        (void)improve_slot(trial, bench);
-    }
-}
-
-/*
- * A formula makes a reader decode the pages of its operands, so in a long page
- * it must save a third against a tree without it and the linear predictors.
- */
-static void avoid_formulas(struct page_trial *trial,
-                           const struct workbench *bench) {
-    enum { FORMULA = 1 << QRES_TRANSFORM_FORMULA };
-    const struct slot *slot = trial->slot;
-    struct qres_transform_plan *plan = &trial->input.plan;
-    uint8_t signal_count = plan->signal_count;
-
-    if (trial->encoder->effort->prices_formulas &&
-        trial->input.page.count >= LONG_ROWS &&
-        (qres_transform_steps(slot->memory, slot->size) & FORMULA) != 0 &&
-        slot->size > slot->saving / 2) {
-        trial->best_size = slot->size + slot->size / 2;
-        trial->input.skipped_steps = FORMULA;
-        plan->signal_count = 0;
-        plan->signal_count = improve_slot(trial, bench) ? 0 : signal_count;
-    }
-}
-
-static int search_slot(struct page_trial *trial,
-                       const struct workbench *bench) {
-    const struct qres_encoder *encoder = trial->encoder;
-    int is_improved = improve_slot(trial, bench);
-
-    if (encoder->level == QRES_LEVEL_BEST) {
-        is_improved |= improve_as_archive(encoder, trial, bench);
-    }
-    if (is_improved) {
-        avoid_slow_steps(trial, bench);
-        avoid_formulas(trial, bench);
-    }
-    return is_improved;
-}
-
-static struct page_trial *begin_trial(const struct qres_encoder *encoder,
-                                      const struct gathered *group,
-                                      uint32_t index,
-                                      const struct qres_page_input *page,
-                                      const struct workbench *bench) {
-    struct page_trial *trial = bench->page_trial;
-    struct qres_transform_input *input = &trial->input;
-    const struct qres_column *column = page->column;
-
-    memset(trial, 0, offsetof(struct page_trial, tree));
-    trial->slot = &group->slots[index];
-    trial->encoder = encoder;
-    input->page = *page;
-    input->is_thorough = encoder->effort->is_thorough;
-    input->plan = encoder->plans[index];
-    input->context.page_work = bench->work;
-    input->context.work = bench->transform_work;
-    for (unsigned i = 0; i < column->reference_count; i++) {
-        input->context.cells[i] = group->slots[column->references[i]].cells;
-        input->context.types[i] =
-            encoder->schema.columns[column->references[i]].type;
-    }
-    return trial;
-}
-
 int qres_encoder_transform(const struct qres_encoder *encoder,
                            const struct gathered *group, uint32_t index,
                            const struct qres_page_input *page, size_t saved,
                            const struct workbench *bench) {
-    const struct page_plan *plan =
-        encoder->has_plan ? qres_encoder_plan_find(encoder, index) : NULL;
-    const struct slot *slot = &group->slots[index];
-    struct page_trial *trial;
+    struct page_trial *trial = bench->page_trial;
+    struct slot *slot = &group->slots[index];
     int is_improved;
 
-    if (!may_transform(encoder, group) || slot->error != QRES_OK) {
+    if (!may_transform(encoder, group) || slot->error != QRES_OK ||
+        slot->size + saved <= SAVING_MIN + 1) {
         return 0;
     }
-    trial = begin_trial(encoder, group, index, page, bench);
+    memset(trial, 0, sizeof *trial);
+    trial->input.page = *page;
+    qres_encoder_transform_input(encoder, group, index, bench, &trial->input);
+    trial->input.rival_size = slot->size;
+    trial->slot = slot;
+    trial->encoder = encoder;
     trial->saved = saved;
     trial->best_size = slot->size + saved;
-    trial->input.rival_size = slot->size;
-    is_improved = trial->best_size > SAVING_MIN + 1 &&
-                  trial->best_size >= encoder->streams[index].size_min &&
-                  search_slot(trial, bench);
-    if (encoder->has_plan) { /* then one thread has the column */
-        encoder->plans[index].signal_count = trial->input.plan.signal_count;
-    }
-    /* A search can miss the plan's steps, and later pages would lack them. */
-    if (plan != NULL && plan->tree.size != 0 &&
-        slot->planned_size < slot->size &&
-        qres_encoder_apply_tree(encoder, group, index, page, bench)) {
-        *bench->tree = plan->tree;
-        return 1;
+    is_improved = improve_slot(trial, bench);
+    if (encoder->level == QRES_LEVEL_BEST) {
+        is_improved |= improve_as_archive(encoder, trial, bench);
     }
     return is_improved;
-}
-
-int qres_encoder_apply_tree(const struct qres_encoder *encoder,
-                            const struct gathered *group, uint32_t index,
-                            const struct qres_page_input *page,
-                            const struct workbench *bench) {
-    const struct page_plan *plan = qres_encoder_plan_find(encoder, index);
-    struct page_trial *trial;
-
-    if (encoder->plans == NULL || !may_transform(encoder, group)) {
-        return 0;
-    }
-    trial = begin_trial(encoder, group, index, page, bench);
-    trial->tree = plan->tree;
-    trial->best_size = trial->slot->coded ? trial->slot->size : SIZE_MAX;
-    trial->input.plan.is_promising = 1;
-    trial->input.rival_size =
-        (size_t)((uint64_t)plan->rival_size * page->count / plan->rows);
-    return replace_page(trial, raw_size(trial), bench);
 }

@@ -5,6 +5,8 @@
  */
 #include "quick_encoder.h"
 
+#include "internal/quick_rival.h"
+
 _Static_assert(sizeof(struct quick_encoder) + QUICK_ALIGNMENT <=
                    QRES_QUICK_WORK_SIZE,
                "work size");
@@ -159,10 +161,10 @@ static int write_dictionary(struct quick_encoder *encoder,
     return 1;
 }
 
-int qres_quick_encode(const struct qres_quick *page, const int64_t *cells,
-                      struct qres_writer *out, size_t *null_count) {
+/* Plans the page without a dictionary. */
+static struct quick_encoder *begin_quick_page(const struct qres_quick *page,
+                                              const int64_t *cells) {
     struct quick_encoder *encoder = quick_align(page->work);
-    struct quick_sequence *rows = &encoder->direct;
 
     QRES_ASSERT(page->count >= 1 && page->count <= QRES_ROWS_MAX);
     QRES_ASSERT(page->type < QRES_TYPE_BYTES);
@@ -173,7 +175,20 @@ int qres_quick_encode(const struct qres_quick *page, const int64_t *cells,
         encoder->planes[plane] = encoder->values[plane] + QUICK_MARGIN;
     }
     qres_quick_plan(encoder, (enum qres_type)page->type, cells, page->count,
-                    rows);
+                    &encoder->direct);
+    return encoder;
+}
+
+int qres_quick_may_fit(const struct qres_quick *page, const int64_t *cells,
+                       size_t size) {
+    return begin_quick_page(page, cells)->direct.estimate < size;
+}
+
+int qres_quick_encode(const struct qres_quick *page, const int64_t *cells,
+                      struct qres_writer *out, size_t *null_count) {
+    struct quick_encoder *encoder = begin_quick_page(page, cells);
+    struct quick_sequence *rows = &encoder->direct;
+
     if (write_dictionary(encoder, out)) {
         rows = &encoder->indexes;
     } else {

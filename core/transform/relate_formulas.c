@@ -23,6 +23,7 @@ enum { VIEW_COUNT = FACTOR_PAIR_SUM + 1 };
 struct probed_column {
     soft_float values[PROBE_ROWS];
     int32_t logs[VIEW_COUNT][PROBE_ROWS]; /* Q16, by enum factor_view */
+    int32_t earlier_logs[PROBE_ROWS];     /* of the rows before */
     /* For formulas and integrals: the rows at which the logarithm changes to
      * that of a number other than 0, followed by 0. */
     uint8_t changes[2][PROBE_ROWS];
@@ -79,6 +80,7 @@ static void probe_column(struct formula_search *search, unsigned index) {
 
         probed->values[i] = cell_value(column, row);
         probed->logs[FACTOR_VALUE][i] = log_of(probed->values[i]);
+        probed->earlier_logs[i] = log_of(before);
         probed->logs[FACTOR_RECIPROCAL][i] = -probed->logs[FACTOR_VALUE][i];
         probed->logs[FACTOR_DIFFERENCE][i] =
             log_of(soft_subtract(probed->values[i], before));
@@ -180,6 +182,18 @@ static void screen_sum(struct formula_search *search, int sign) {
     screen(search, RELATION_OTHER_FORMULA);
 }
 
+/* Tables for forecasting repeat a column a row later: its value minus its
+ * difference. */
+static void screen_delay(struct formula_search *search) {
+    search->expression.terms[0] = FACTOR(1, FACTOR_VALUE);
+    search->expression.terms[1] = FACTOR(1, FACTOR_DIFFERENCE);
+    search->pending = 0;
+    memcpy(search->logs,
+           search->columns[search->expression.sources[0]].earlier_logs,
+           sizeof search->logs);
+    screen(search, RELATION_FORMULA);
+}
+
 static void screen_columns(struct formula_search *search, unsigned a,
                            unsigned b) {
     const unsigned value = FACTOR(1, FACTOR_VALUE);
@@ -188,6 +202,7 @@ static void screen_columns(struct formula_search *search, unsigned a,
     search->expression.sources[1] = (uint8_t)b;
     if (a == b) {
         screen_term(search, value, RELATION_FORMULA);
+        screen_delay(search);
         screen_term(search, FACTOR(1, FACTOR_RECIPROCAL), RELATION_FORMULA);
         screen_term(search, FACTOR(1, FACTOR_DIFFERENCE), RELATION_FORMULA);
         screen_term(search, FACTOR(1, FACTOR_DIFFERENCE), RELATION_INTEGRAL);

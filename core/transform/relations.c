@@ -224,11 +224,31 @@ void qres_transform_relate(const struct qres_transform_table *table,
         work);
 }
 
+/* The key comes first, because no other relation saves as much. */
+static void grant_key(struct linker *linker, const struct shared_key *key) {
+    for (unsigned i = 0; i < linker->block.count; i++) {
+        struct related_column *column = &linker->block.columns[i];
+
+        column->cost = key->costs[column->index];
+        if (key->is_keyed[column->index]) {
+            column->plan->keys[0] =
+                add_reference(linker, column->column, key->column);
+        }
+    }
+}
+
 void qres_transform_relate_with(const struct qres_transform_table *table,
                                 const struct effort *effort,
                                 const uint8_t *is_text, void *work) {
     struct scratch scratch = {
         work, (uint8_t *)work + QRES_TRANSFORM_ENCODE_SIZE(table->row_count)};
+
+    qres_relate_by_key(table, effort, is_text, NULL, scratch);
+}
+
+void qres_relate_by_key(const struct qres_transform_table *table,
+                        const struct effort *effort, const uint8_t *is_text,
+                        const struct shared_key *key, struct scratch scratch) {
     struct linker *linker = SCRATCH_ARRAY(&scratch, struct linker, 1);
     struct column_block *block = &linker->block;
 
@@ -243,8 +263,12 @@ void qres_transform_relate_with(const struct qres_transform_table *table,
     for (uint32_t first = 0; first < table->column_count;
          first += BLOCK_COLUMNS) {
         gather_block(linker, table, first);
-        if (block->count > 1) {
+        if (key != NULL) {
+            grant_key(linker, key);
+        } else if (block->count > 1) {
             qres_relate_keys(block);
+        }
+        if (block->count > 1) {
             qres_relate_formulas(block);
         }
         if (table->is_thorough || !table->keeps_predictors) {

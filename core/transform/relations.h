@@ -51,8 +51,22 @@ struct column_block {
     const struct effort *effort;
 };
 
+/* The one key of a row group, and what a sample shows of each column. */
+struct shared_key {
+    const int32_t *costs;    /* [columns] as in related_column */
+    const uint8_t *is_keyed; /* [columns] it gains from the key's order */
+    uint16_t column;
+};
+
 /* Also sets the costs of the columns, which the search for formulas uses. */
 void qres_relate_keys(struct column_block *block);
 void qres_relate_formulas(struct column_block *block);
+
+/* Like qres_transform_relate_with, but with a given key. Each column's plan
+ * has 1 in keys[0] if it gains from that key; costs[] are as in
+ * related_column. */
+void qres_relate_by_key(const struct qres_transform_table *table,
+                        const struct effort *effort, const uint8_t *is_text,
+                        const struct shared_key *key, struct scratch scratch);
 
 #endif

@@ -76,6 +76,7 @@ int qres_frame_init(struct page_frame *frame,
     put_indexes(rows, 0, count);
     frame->page_work = context->page_work;
     frame->totals = NULL;
+    frame->order = NULL;
     frame->root.rows = rows;
     frame->root.operands = &frame->operands;
     frame->root.count = (uint32_t)count;
@@ -442,6 +443,32 @@ uint16_t *qres_sequence_sort(struct scratch *scratch, const int64_t *keys,
 #endif
     put_indexes(order, 0, count);
     sort_indexes(*scratch, keys, order, count);
+    return order;
+}
+
+const struct key_order *qres_frame_order(const struct page_frame *frame,
+                                         const struct sequence *sequence,
+                                         const struct tree_step *step) {
+    const int64_t *keys = operand_cells(sequence, step->parameters[1]);
+    struct key_order *order = frame->order;
+    struct scratch scratch = frame->scratch;
+    size_t count = sequence->count;
+    uint32_t key;
+
+    if (order == NULL || keys == NULL || step->kind != QRES_TRANSFORM_KEY ||
+        step->parameters[0] == 0 || step->parameters[2] != 0 ||
+        sequence->depth > 1) {
+        return NULL;
+    }
+    key = frame->column->references[step->parameters[1] - 1] + 1u;
+    if (order->key != key) {
+        order->key = key;
+        memcpy(order->rows, qres_sequence_sort(&scratch, keys, count),
+               count * sizeof *order->rows);
+        for (size_t i = 0; i < count; i++) {
+            order->places[order->rows[i]] = (uint16_t)i;
+        }
+    }
     return order;
 }
 

@@ -6,7 +6,7 @@
 #ifndef QRES_SEQUENCE_H
 #define QRES_SEQUENCE_H
 
-#include "qres/transform.h"
+#include "internal/pipeline.h"
 #include "soft_float.h"
 
 /* Limits of the format. */
@@ -16,6 +16,10 @@
 #define STEP_PARAMETERS_MAX      (1 + 3 * FORMULA_TERMS_MAX)
 #define COEFFICIENT_EXPONENT_MAX 8191
 #define MATCH_SHARE              4 /* values per match, at least */
+#define FILTER_TAPS              3
+#define FILTER_BITS              12 /* of the fraction of a weight */
+#define TREE_KIND_BITS           4  /* of a step's head in a transformed page */
+#define PIPELINE_KIND_BITS       5  /* likewise in a pipeline page */
 
 #define HASH_MULTIPLIER 0x9e3779b97f4a7c15u /* 2^64 / golden ratio */
 
@@ -85,6 +89,7 @@ struct page_frame {
     const struct qres_column *column;
     const struct qres_page_links *links;
     void *page_work;
+    struct key_order *order; /* shared by the row group; or NULL */
     /* The signals' running sums, which each series would compute again. */
     uint16_t *totals;     /* [references][root.count]; or NULL */
     unsigned total_count; /* of the signals that are summed there */
@@ -110,6 +115,17 @@ static inline int operand_is_null(unsigned format, int64_t cell) {
                                                : INT64_MIN);
 }
 
+/* The prediction of a filter step from the last differences, newest first. */
+static inline int64_t filter_predict(const int64_t *weights,
+                                     const uint64_t *differences) {
+    uint64_t sum = 1 << (FILTER_BITS - 1);
+
+    for (size_t j = FILTER_TAPS; j-- != 0;) {
+        sum += (uint64_t)weights[j] * differences[j];
+    }
+    return qres_asr64(qres_int64(sum), FILTER_BITS);
+}
+
 /* ---- sequence.c ---------------------------------------------------------- */
 
 /* Completes a frame that has its scratch memory, column and links. The root has
@@ -130,6 +146,12 @@ void qres_frame_sibling(struct page_frame *frame, struct sequence *sequence,
 /* Returns the indexes of `keys` in ascending order; ties keep their order. */
 uint16_t *qres_sequence_sort(struct scratch *scratch, const int64_t *keys,
                              size_t count);
+
+/* Returns the order of all rows by an operand, which is computed once for the
+ * row group. Returns NULL if a step and its sequence need another order. */
+const struct key_order *qres_frame_order(const struct page_frame *frame,
+                                         const struct sequence *sequence,
+                                         const struct tree_step *step);
 
 /* The first place in such an order, after `start`, that has another key. */
 uint32_t qres_sequence_key_end(const int64_t *keys, const uint16_t *order,

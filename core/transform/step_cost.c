@@ -26,7 +26,9 @@ uint32_t qres_step_cost(unsigned kind, const struct sequence *sequence) {
         [QRES_TRANSFORM_FORMULA] = 12,   [QRES_TRANSFORM_DIVIDE] = 1,
         [QRES_TRANSFORM_DICTIONARY] = 1, [QRES_TRANSFORM_RUNS] = 2,
         [QRES_TRANSFORM_MATCHES] = 1,    [QRES_TRANSFORM_DELTA] = 1,
-        [QRES_TRANSFORM_WRAP] = 2};
+        [QRES_TRANSFORM_WRAP] = 2,       [QRES_TRANSFORM_SPARSE] = 1,
+        [QRES_TRANSFORM_FILTER] = 3,     [QRES_TRANSFORM_CODES] = 16,
+        [QRES_TRANSFORM_TOKENS] = 4};
     int needs_soft_floats =
         sequence->format != NUMBER_INTEGER &&
         (kind == QRES_TRANSFORM_GRID || kind == QRES_TRANSFORM_FORMULA);

@@ -18,16 +18,32 @@ _Static_assert(2 + 2 * QRES_REFERENCES_MAX + 12 * (STEP_DEPTH_MAX - 1) + 20 <=
                        QRES_TRANSFORM_DECODE_SIZE(0),
                "the deepest tree fits the working memory");
 
-static int read_step(struct qres_reader *in, struct tree_step *step) {
+/* Pipeline pages have their own leaves. */
+static int has_kind(unsigned kind_bits, unsigned kind) {
+    if (kind_bits == TREE_KIND_BITS) {
+        return kind <= QRES_TRANSFORM_WRAP;
+    }
+    return kind < QRES_TRANSFORM_COUNT && kind != QRES_TRANSFORM_PAGE &&
+           kind != QRES_TRANSFORM_SYMBOLS;
+}
+
+static unsigned kind_bits_of(const uint8_t *page) {
+    return page[0] == QRES_METHOD_PIPELINE ? PIPELINE_KIND_BITS
+                                           : TREE_KIND_BITS;
+}
+
+static int read_step(struct qres_reader *in, unsigned kind_bits,
+                     struct tree_step *step) {
     uint64_t head = qres_reader_varint(in);
+    uint64_t count = head >> kind_bits;
 
     memset(step, 0, sizeof *step);
-    step->kind = head & 15;
-    if (step->kind >= QRES_TRANSFORM_COUNT || head >> 4 > STEP_PARAMETERS_MAX) {
+    step->kind = (unsigned)(head - (count << kind_bits));
+    if (!has_kind(kind_bits, step->kind) || count > STEP_PARAMETERS_MAX) {
         in->error = QRES_E_VERSION;
         return 0;
     }
-    for (unsigned i = 0; i < head >> 4; i++) {
+    for (unsigned i = 0; i < count; i++) {
         step->parameters[i] = qres_unzigzag(qres_reader_varint(in));
     }
     return in->error == QRES_OK;
@@ -58,7 +74,7 @@ int qres_step_decode(struct step_decoder *decoder,
 
     if (++copy.depth > STEP_DEPTH_MAX ||
         ++decoder->step_count > STEP_COUNT_MAX ||
-        !read_step(&decoder->in, step) ||
+        !read_step(&decoder->in, decoder->kind_bits, step) ||
         !qres_step_inverses[step->kind](decoder, step, &copy)) {
         return 0;
     }
@@ -94,11 +110,18 @@ static int may_have_pages(const struct qres_column *column) {
 int qres_transform_decode(const struct qres_page_output *output,
                           const struct qres_transform_context *context,
                           const uint8_t *page, size_t size) {
+    return qres_transform_decode_ordered(output, context, NULL, page, size);
+}
+
+int qres_transform_decode_ordered(const struct qres_page_output *output,
+                                  const struct qres_transform_context *context,
+                                  struct key_order *order, const uint8_t *page,
+                                  size_t size) {
     struct step_decoder *decoder = context->work;
     unsigned operands = qres_transform_operands(page, size);
     struct page_frame *frame;
 
-    if (size < 2 || page[0] != QRES_METHOD_TRANSFORMED ||
+    if (!qres_transform_has_steps(page, size) ||
         output->count - 1 >= QRES_ROWS_MAX || !may_have_pages(output->column)) {
         return qres_page_decode_linked(output, page, size, context->page_work);
     }
@@ -119,10 +142,17 @@ int qres_transform_decode(const struct qres_page_output *output,
     frame->totals =
         SCRATCH_ARRAY(&frame->scratch, uint16_t,
                       output->count * output->column->reference_count);
+    frame->order = order;
     frame->root.values = output->cells;
     frame->root.is_main = 1;
+    decoder->kind_bits = (uint8_t)kind_bits_of(page);
     decoder->level_end = output->level_end;
     decoder->needs_signal = output->links.signal != NULL;
+    if (decoder->needs_signal && page[0] == QRES_METHOD_PIPELINE) {
+        memset(output->links.signal, 0,
+               output->count * sizeof *output->links.signal);
+        decoder->needs_signal = 0;
+    }
     qres_reader_init(&decoder->in, page + 2, size - 2);
     if (operands >> output->column->reference_count != 0 ||
         !qres_step_decode(decoder, &frame->root) ||
@@ -134,34 +164,46 @@ int qres_transform_decode(const struct qres_page_output *output,
     return QRES_OK;
 }
 
+static int has_payload(unsigned kind) {
+    return kind == QRES_TRANSFORM_PAGE || kind == QRES_TRANSFORM_SYMBOLS ||
+           kind == QRES_TRANSFORM_CODES || kind == QRES_TRANSFORM_TOKENS;
+}
+
 /* Returns the steps as bits, and raises *signals to the most in any leaf. */
 static unsigned list_steps(const uint8_t *page, size_t size,
                            uint64_t *signals) {
     struct qres_reader in;
     unsigned steps = 0;
+    unsigned kind_bits;
 
-    if (size < 2 || page[0] != QRES_METHOD_TRANSFORMED) {
+    if (!qres_transform_has_steps(page, size)) {
         return 0;
     }
+    kind_bits = kind_bits_of(page);
     qres_reader_init(&in, page + 2, size - 2);
     while (in.error == QRES_OK && in.position < in.size) {
-        size_t head = qres_reader_size(&in, STEP_PARAMETERS_MAX << 4 | 15);
-        unsigned kind = head & 15;
-        uint64_t first = head > 15 ? qres_reader_varint(&in) / 2 : 0;
+        size_t head = qres_reader_size(
+            &in, ((STEP_PARAMETERS_MAX + 1u) << kind_bits) - 1);
+        size_t count = head >> kind_bits;
+        unsigned kind = (unsigned)(head - (count << kind_bits));
+        uint64_t first = count != 0 ? qres_reader_varint(&in) / 2 : 0;
 
-        for (size_t i = 1; i < head >> 4; i++) {
+        if (!has_kind(kind_bits, kind)) {
+            break;
+        }
+        for (size_t i = 1; i < count; i++) {
             uint64_t value = qres_reader_varint(&in) / 2;
 
             if (kind == QRES_TRANSFORM_PAGE && i == 1 && value > *signals) {
                 *signals = value;
             }
         }
-        if (kind == QRES_TRANSFORM_PAGE || kind == QRES_TRANSFORM_SYMBOLS) {
+        if (has_payload(kind)) {
             (void)qres_reader_bytes(&in, first < size ? (size_t)first : size);
         }
         steps |= in.error == QRES_OK ? 1u << kind : 0;
     }
-    return steps & ((1u << QRES_TRANSFORM_COUNT) - 1);
+    return steps;
 }
 
 unsigned qres_transform_steps(const uint8_t *page, size_t size) {
@@ -174,7 +216,8 @@ unsigned qres_transform_signals(const uint8_t *page, size_t size) {
     uint64_t signals = 0;
 
     if (size != 0 &&
-        (page[0] <= QRES_METHOD_CONSTANT || page[0] == QRES_METHOD_QUICK)) {
+        (page[0] <= QRES_METHOD_CONSTANT || page[0] == QRES_METHOD_QUICK ||
+         page[0] == QRES_METHOD_PIPELINE)) {
         return 0;
     }
     if (list_steps(page, size, &signals) == 0 ||

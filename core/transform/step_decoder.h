@@ -13,6 +13,7 @@ struct step_decoder {
     uint64_t cost;         /* of the steps so far */
     struct qres_reader in; /* its error is that of the page */
     unsigned step_count;
+    uint8_t kind_bits; /* of a step's head */
     uint8_t level_end;
     uint8_t needs_signal;
 };

@@ -5,6 +5,8 @@
  */
 #include "step_decoder.h"
 
+#include "tokens.h"
+
 #include <string.h>
 
 #ifndef QRES_SMALL
@@ -15,6 +17,19 @@ static void fill_block(int64_t *values, int64_t value) {
     values[4] = values[5] = values[6] = values[7] = value;
 }
 #endif
+
+static void fill_values(int64_t *values, size_t count, int64_t value) {
+    size_t i = 0;
+
+#ifndef QRES_SMALL
+    for (; i + RUN_BLOCK <= count; i += RUN_BLOCK) {
+        fill_block(values + i, value);
+    }
+#endif
+    for (; i < count; i++) {
+        values[i] = value;
+    }
+}
 
 static int is_within(int64_t value, uint32_t least, uint32_t most) {
     return value >= least && value <= most;
@@ -75,18 +90,8 @@ static const uint8_t *read_payload(struct step_decoder *decoder,
 static int restore_constant(struct step_decoder *decoder,
                             const struct tree_step *step,
                             struct sequence *sequence) {
-    int64_t value = step->parameters[0];
-    size_t i = 0;
-
     (void)decoder;
-#ifndef QRES_SMALL
-    for (; i + RUN_BLOCK <= sequence->count; i += RUN_BLOCK) {
-        fill_block(sequence->values + i, value);
-    }
-#endif
-    for (; i < sequence->count; i++) {
-        sequence->values[i] = value;
-    }
+    fill_values(sequence->values, sequence->count, step->parameters[0]);
     return 1;
 }
 
@@ -136,6 +141,23 @@ static int restore_symbols(struct step_decoder *decoder,
         (uint64_t)DECISION_COST *
         qres_symbols_code(decoder->frame.page_work, 0, sequence->count);
     return qres_range_decoder_is_done(&in);
+}
+
+static int restore_codes(struct step_decoder *decoder,
+                         const struct tree_step *step,
+                         struct sequence *sequence) {
+    const uint8_t *payload = read_payload(decoder, step);
+
+    return payload != NULL && qres_codes_decode(step, payload, sequence);
+}
+
+static int restore_tokens(struct step_decoder *decoder,
+                          const struct tree_step *step,
+                          struct sequence *sequence) {
+    const uint8_t *payload = read_payload(decoder, step);
+
+    return payload != NULL && qres_tokens_decode(step, payload, sequence,
+                                                 decoder->frame.page_work);
 }
 
 /* ---- interleaved series -------------------------------------------------- */
@@ -191,6 +213,25 @@ static int restore_phases(struct step_decoder *decoder, uint32_t period,
     }
     return 1;
 }
+
+static int restore_order(struct step_decoder *decoder,
+                         const struct key_order *order,
+                         struct sequence *sequence) {
+    int64_t *values = sequence->values;
+    int64_t *sorted = take_values(decoder, sequence->count);
+    size_t count = sequence->count;
+
+    sequence->values = sorted;
+    sequence->rows = order->rows;
+    sequence->is_main = 0;
+    if (!qres_step_decode(decoder, sequence)) {
+        return 0;
+    }
+    for (size_t i = 0; i < count; i++) {
+        values[i] = sorted[order->places[i]];
+    }
+    return 1;
+}
 #endif
 
 static int restore_series(struct step_decoder *decoder,
@@ -205,6 +246,12 @@ static int restore_series(struct step_decoder *decoder,
     uint16_t *rows;
 
 #ifndef QRES_SMALL
+    const struct key_order *shared =
+        qres_frame_order(&decoder->frame, sequence, step);
+
+    if (shared != NULL) {
+        return restore_order(decoder, shared, sequence);
+    }
     if (step->kind == QRES_TRANSFORM_PERIOD && step->parameters[2] == 0 &&
         is_within(step->parameters[1], 1, count)) {
         return restore_phases(decoder, (uint32_t)step->parameters[1], is_joined,
@@ -335,6 +382,33 @@ static int restore_delta(struct step_decoder *decoder,
     return 1;
 }
 
+static int restore_filter(struct step_decoder *decoder,
+                          const struct tree_step *step,
+                          struct sequence *sequence) {
+    const int64_t *given = step->parameters + 1;
+    const int64_t weights[FILTER_TAPS] = {given[0], given[1], given[2]};
+    uint64_t last[FILTER_TAPS] = {0};
+    uint64_t sum = (uint64_t)step->parameters[0];
+    int64_t *values = sequence->values;
+    size_t count = sequence->count;
+
+    if (!decode_integers(decoder, sequence)) {
+        return 0;
+    }
+    for (size_t i = 0; i < count; i++) {
+        uint64_t difference =
+            (uint64_t)values[i] + (uint64_t)filter_predict(weights, last);
+
+        for (size_t j = FILTER_TAPS - 1; j != 0; j--) {
+            last[j] = last[j - 1];
+        }
+        last[0] = difference;
+        sum += difference;
+        values[i] = qres_int64(sum);
+    }
+    return 1;
+}
+
 static int restore_wrap(struct step_decoder *decoder,
                         const struct tree_step *step,
                         struct sequence *sequence) {
@@ -427,6 +501,66 @@ static int restore_runs(struct step_decoder *decoder,
         return 0;
     }
     expand_runs(sequence->values, lengths, sequence->count, total);
+    return 1;
+}
+
+/* Validates the stretches, and reduces a sequence to the values in them. */
+static int select_stretches(const int64_t *gaps, const int64_t *lengths,
+                            size_t count, struct sequence *sequence,
+                            uint16_t *rows) {
+    uint32_t total = sequence->count;
+    uint32_t kept = 0;
+    uint32_t at = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        if (!is_within(gaps[i], 0, total - at) ||
+            !is_within(lengths[i], 1, total - at - (uint32_t)gaps[i])) {
+            return 0;
+        }
+        at += (uint32_t)gaps[i];
+        for (uint32_t end = at + (uint32_t)lengths[i]; at < end;) {
+            rows[kept++] = sequence->rows[at++];
+        }
+    }
+    /* They wait at the end, where the output never overtakes them. */
+    sequence->values += total - kept;
+    sequence->count = kept;
+    sequence->rows = rows;
+    return 1;
+}
+
+static int restore_sparse(struct step_decoder *decoder,
+                          const struct tree_step *step,
+                          struct sequence *sequence) {
+    int64_t count = step->parameters[0];
+    int64_t *out = sequence->values;
+    int64_t *end = out + sequence->count;
+    const int64_t *lists[2];
+    const int64_t *kept;
+
+    if (count > (sequence->count + 1) / 2) {
+        return 0;
+    }
+    for (unsigned i = 0; i < 2; i++) {
+        lists[i] = decode_list(decoder, sequence, count, NUMBER_INTEGER);
+        if (lists[i] == NULL) {
+            return 0;
+        }
+    }
+    if (!select_stretches(lists[0], lists[1], (size_t)count, sequence,
+                          take_rows(decoder, sequence->count)) ||
+        !qres_step_decode(decoder, sequence)) {
+        return 0;
+    }
+    kept = sequence->values;
+    for (size_t i = 0; i < (size_t)count; i++) {
+        fill_values(out, (size_t)lists[0][i], step->parameters[1]);
+        out += lists[0][i];
+        for (const int64_t *stop = kept + lists[1][i]; kept < stop;) {
+            *out++ = *kept++;
+        }
+    }
+    fill_values(out, (size_t)(end - out), step->parameters[1]);
     return 1;
 }
 
@@ -531,4 +665,8 @@ step_inverse *const qres_step_inverses[QRES_TRANSFORM_COUNT] = {
     [QRES_TRANSFORM_MATCHES] = restore_matches,
     [QRES_TRANSFORM_DELTA] = restore_delta,
     [QRES_TRANSFORM_WRAP] = restore_wrap,
+    [QRES_TRANSFORM_SPARSE] = restore_sparse,
+    [QRES_TRANSFORM_FILTER] = restore_filter,
+    [QRES_TRANSFORM_CODES] = restore_codes,
+    [QRES_TRANSFORM_TOKENS] = restore_tokens,
 };

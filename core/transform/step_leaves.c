@@ -22,44 +22,42 @@
 #define LONG_LEAF_SHARE    32  /* values per byte: less is not worth its time */
 #define QUICK_COUNT_MIN    256 /* values: fewer do not pay for its header */
 
-int qres_trial_begin(const struct step_search *search,
-                     const struct encoding *best, const struct tree_step *step,
-                     struct encoding *trial) {
+void qres_step_put(const struct tree_step *step, unsigned kind_bits,
+                   struct qres_writer *out) {
     unsigned count = STEP_PARAMETERS_MAX;
-    struct qres_writer out;
 
     while (count != 0 && step->parameters[count - 1] == 0) {
         count--;
     }
+    qres_writer_varint(out, count << kind_bits | step->kind);
+    for (unsigned i = 0; i < count; i++) {
+        qres_writer_varint(out, qres_zigzag(step->parameters[i]));
+    }
+}
+
+int qres_trial_begin(const struct step_search *search,
+                     const struct encoding *best, const struct tree_step *step,
+                     struct encoding *trial) {
+    struct qres_writer out;
+
     trial->bytes = best->bytes + best->size;
     qres_writer_init(&out, trial->bytes, (size_t)(search->end - trial->bytes));
-    qres_writer_varint(&out, count << 4 | step->kind);
-    for (unsigned i = 0; i < count; i++) {
-        qres_writer_varint(&out, qres_zigzag(step->parameters[i]));
-    }
+    qres_step_put(step, TREE_KIND_BITS, &out);
     trial->size = out.position;
     trial->cost = out.position;
     trial->estimate = out.position;
     trial->step_count = 1;
     trial->operands = 0;
-    trial->tree = best->tree != NULL ? best->tree + best->tree_size : NULL;
-    trial->tree_size = NODE_HEAD_SIZE;
     return out.error == QRES_OK && trial->cost < best->cost;
 }
 
 void qres_trial_keep(struct encoding *best, const struct encoding *trial) {
     uint8_t *bytes = best->bytes;
-    uint8_t *tree = best->tree;
 
     if (trial->cost < best->cost && trial->step_count <= STEP_COUNT_MAX) {
         memmove(bytes, trial->bytes, trial->size);
         *best = *trial;
         best->bytes = bytes;
-        best->tree = tree;
-        if (tree != NULL) {
-            memmove(tree, trial->tree, trial->tree_size);
-            qres_store16(tree, (uint16_t)trial->tree_size);
-        }
     }
 }
 
@@ -72,8 +70,6 @@ struct leaf {
     uint8_t *payload; /* [best->cost] */
     size_t estimate;
     unsigned operands;
-    const struct page_choice *given; /* or NULL */
-    struct page_choice choice;
 };
 
 static void offer_leaf(struct leaf *leaf, size_t size, size_t price) {
@@ -87,9 +83,6 @@ static void offer_leaf(struct leaf *leaf, size_t size, size_t price) {
         trial.estimate += leaf->estimate;
         trial.cost += size + price;
         trial.operands = leaf->operands;
-        if (leaf->step.kind == QRES_TRANSFORM_PAGE) {
-            qres_tree_put_leaf(&trial, &leaf->choice);
-        }
         qres_trial_keep(leaf->best, &trial);
     }
 }
@@ -108,20 +101,16 @@ static void try_page(struct leaf *leaf, unsigned level) {
         .is_brief = leaf->search->input->page.is_brief,
         .may_be_swift = leaf->search->input->page.may_be_swift};
     struct qres_page_summary summary;
-    struct qres_writer out;
 
-    qres_writer_init(&out, leaf->payload, leaf->best->cost);
-    leaf->choice = leaf->given != NULL && leaf->given->level == level
-                       ? *leaf->given
-                       : (struct page_choice){0};
     memset(&leaf->step, 0, sizeof leaf->step);
     leaf->step.kind = QRES_TRANSFORM_PAGE;
     leaf->operands = 0;
     leaf->step.parameters[1] = signals;
     qres_frame_leaf(frame, sequence, signals, &input.links);
     qres_sequence_to_cells(sequence);
-    if (qres_page_encode_chosen(&input, leaf->search->effort, &leaf->choice,
-                                frame->page_work, &out, &summary) == QRES_OK) {
+    if (qres_page_encode_with(&input, leaf->search->effort, frame->page_work,
+                              leaf->payload, leaf->best->cost,
+                              &summary) == QRES_OK) {
         /* Readers need not decode the signals that a method ignores. */
         if (leaf->search->effort->prunes &&
             (summary.method <= QRES_METHOD_RICE ||
@@ -323,7 +312,7 @@ static void try_briefly(struct leaf *leaf) {
 
 void qres_leaves_try(struct step_search *search,
                      const struct sequence *sequence, size_t estimate,
-                     const struct page_choice *given, struct encoding *best) {
+                     struct encoding *best) {
     struct leaf *leaf = SCRATCH_ARRAY(&search->frame.scratch, struct leaf, 1);
     unsigned level = search->input->page.level;
     size_t expected =
@@ -339,15 +328,6 @@ void qres_leaves_try(struct step_search *search,
     leaf->best = best;
     leaf->estimate = estimate;
     leaf->payload = scratch_take(&search->frame.scratch, best->cost);
-    if (given != NULL) {
-        leaf->given = given;
-        if (is_tiny(leaf)) { /* by its length, because the estimate is 0 */
-            leaf->estimate =
-                qres_estimate_bits(search->frame.scratch, sequence) / 8;
-        }
-        try_briefly(leaf);
-        return;
-    }
     if (!search->effort->uses_symbols) {
         /* The values that made the rival page large may have been removed. */
         if (sequence->count < search->frame.root.count * 7 / 8 &&

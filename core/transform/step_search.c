@@ -52,7 +52,6 @@ static const struct transform transforms[] = {
     ENTRY(delta, delta, DELTA, TRANSFORM_ALWAYS),
 };
 
-#define ENTRY_NULLS     0
 #define TRANSFORM_COUNT (sizeof transforms / sizeof *transforms)
 
 #define STEP(kind)   (1 << QRES_TRANSFORM_##kind)
@@ -81,10 +80,6 @@ struct node {
     size_t estimate;    /* bytes */
     unsigned excluded;  /* bits of table entries */
     int has_dictionary; /* one was encoded */
-    /* The tree's nodes for the next child and after the last; equal: none. */
-    const uint8_t *given;
-    const uint8_t *given_end;
-    const uint8_t *series; /* the node for further series, or NULL */
 };
 
 struct sequence *qres_child_add(struct step_search *search,
@@ -106,7 +101,7 @@ struct sequence *qres_child_add(struct step_search *search,
 
 static void encode_sequence(struct step_search *search,
                             const struct sequence *sequence, unsigned excluded,
-                            const uint8_t *given, struct encoding *best);
+                            struct encoding *best);
 
 /* The bytes that pay for the time of a step in a brief search. */
 static size_t saving_min(const struct step_search *search,
@@ -211,40 +206,16 @@ static unsigned side_exclusions(const struct step_search *search,
     return node->sequence.derivations >= DERIVATIONS_MAX ? ~0u : excluded;
 }
 
-/* A node that is full omits its remaining children. Further series can repeat
- * the last one, so they leave room for the steps above. */
-static size_t tree_room(const struct candidate *candidate, unsigned child) {
-    unsigned step = 1u << candidate->step.kind;
-
-    return child != 0 && step & (STEP(KEY) | STEP(PERIOD)) ? STEP_TREE_SIZE / 3
-                                                           : STEP_TREE_SIZE;
-}
-
-/* The tree's node for a child, or NULL. Further series repeat the last one. */
-static const uint8_t *next_given(struct node *node,
-                                 const struct sequence *child) {
-    const uint8_t *given = node->given;
-
-    if (given == node->given_end) {
-        return child->is_derived ? NULL : node->series;
-    }
-    node->given = node_end(given);
-    node->series = child->is_derived ? node->series : given;
-    return given;
-}
-
 /* NOLINTNEXTLINE(misc-no-recursion): bounded by STEP_DEPTH_MAX */
 static void encode_children(struct step_search *search, struct node *node,
                             unsigned entry) {
     const struct candidate *candidate = &node->candidate;
     unsigned excluded = node->excluded | 1u << entry;
     struct encoding trial;
-    int is_recorded = node->best->tree != NULL;
 
     if (!qres_trial_begin(search, node->best, &candidate->step, &trial)) {
         return;
     }
-    qres_tree_put_step(&trial, entry, candidate);
     trial.operands = candidate->operands;
     trial.cost += price_cost(
         search, qres_step_cost(candidate->step.kind, &node->sequence));
@@ -253,21 +224,16 @@ static void encode_children(struct step_search *search, struct node *node,
     }
     for (unsigned i = 0; i < candidate->child_count; i++) {
         const struct sequence *child = &candidate->children[i];
-        struct encoding part = {
-            .bytes = trial.bytes + trial.size,
-            .cost = node->best->cost - trial.cost,
-            .tree = is_recorded ? trial.tree + trial.tree_size : NULL};
+        struct encoding part = {.bytes = trial.bytes + trial.size,
+                                .cost = node->best->cost - trial.cost};
 
         encode_sequence(search, child,
                         child->is_derived ? side_exclusions(search, node, entry)
                                           : excluded | ((1u << entry) - 1),
-                        next_given(node, child), &part);
+                        &part);
         if (part.size == 0) {
             return;
         }
-        is_recorded &=
-            trial.tree_size + part.tree_size <= tree_room(candidate, i);
-        trial.tree_size += is_recorded ? part.tree_size : 0;
         trial.size += part.size;
         trial.cost += part.cost;
         trial.estimate += part.estimate;
@@ -404,66 +370,10 @@ static int may_split(const struct step_search *search,
                    TRANSFORM_SCRATCH_SIZE(search->frame.root.count);
 }
 
-/* Prepares the step of a tree's node. Returns its entry of the table. */
-static unsigned take_step(struct node *node, const uint8_t *given) {
-    unsigned entry = given[NODE_HEAD_SIZE];
-
-    node->candidate.step.kind = transforms[entry].kind;
-    node->given = qres_tree_get_step(given, &node->candidate);
-    node->given_end = node_end(given);
-    return entry;
-}
-
-/* Nulls come and go between pages, so the values decide on their step. Returns
- * the tree's node for the values that are not null. */
-static const uint8_t *skip_nulls(struct node *node, const uint8_t *given) {
-    if (is_empty_node(given) || given[NODE_HEAD_SIZE] != ENTRY_NULLS) {
-        return given;
-    }
-    (void)take_step(node, given);
-    given =
-        node->given != node->given_end ? node_end(node->given) : node->given;
-    return given != node->given_end ? given : NULL;
-}
-
-/* Applies a tree's node. Leaves no encoding if that does not fit. */
-/* NOLINTNEXTLINE(misc-no-recursion): bounded by STEP_DEPTH_MAX */
-static void apply_given(struct step_search *search, struct node *node,
-                        const uint8_t *given) {
-    const struct sequence *sequence = &node->sequence;
-    struct candidate *candidate = &node->candidate;
-    unsigned entry = ENTRY_NULLS;
-
-    node->sample = sequence;
-    node->estimate = 0;
-    given = sequence->depth == 1 ? skip_nulls(node, given) : given;
-    if (detect(search, node, &transforms[ENTRY_NULLS])) {
-        node->series = given;
-    } else if (is_empty_node(given)) {
-        return;
-    } else if (given[NODE_HEAD_SIZE] == NODE_LEAF) {
-        const void *choice = given + NODE_HEAD_SIZE + 1;
-
-        qres_leaves_try(search, sequence, 0, choice, node->best);
-        return;
-    } else {
-        entry = take_step(node, given);
-    }
-    /* The range of a wrap must contain every value. */
-    if (may_split(search, sequence) &&
-        (candidate->step.kind != QRES_TRANSFORM_WRAP ||
-         qres_detect_wrap(search, sequence, candidate))) {
-        transforms[entry].split(search, sequence, candidate);
-    }
-    if (candidate->child_count != 0) {
-        encode_children(search, node, entry);
-    }
-}
-
 /* NOLINTNEXTLINE(misc-no-recursion): bounded by STEP_DEPTH_MAX */
 static void encode_sequence(struct step_search *search,
                             const struct sequence *sequence, unsigned excluded,
-                            const uint8_t *given, struct encoding *best) {
+                            struct encoding *best) {
     struct scratch *scratch = &search->frame.scratch;
     struct scratch outer = *scratch;
     struct node *node = SCRATCH_ARRAY(scratch, struct node, 1);
@@ -476,15 +386,6 @@ static void encode_sequence(struct step_search *search,
     node->excluded = excluded;
     node->has_dictionary = 0;
     is_done = try_constant(search, node);
-    if (!is_done && given != NULL) {
-        struct scratch saved = *scratch;
-
-        node->given = node->given_end = node->series = NULL;
-        apply_given(search, node, given);
-        is_done = best->size != 0;
-        *scratch = saved;
-    }
-    node->given = node->given_end = node->series = NULL;
     if (!is_done) {
         node->sample = qres_sample_take(scratch, &node->sequence);
         /* Only the shallow trees of a brief search leave enough memory. */
@@ -505,7 +406,7 @@ static void encode_sequence(struct step_search *search,
         *scratch = saved;
     }
     if (!is_done) {
-        qres_leaves_try(search, sequence, node->estimate, NULL, best);
+        qres_leaves_try(search, sequence, node->estimate, best);
     }
     *scratch = outer;
 }
@@ -649,9 +550,9 @@ static int survey(struct step_search *search, size_t limit) {
     return is_worthwhile;
 }
 
-static int begin_search(struct step_search *search,
-                        const struct qres_transform_input *input,
-                        const struct effort *effort) {
+int qres_search_begin(const struct qres_transform_input *input,
+                      const struct effort *effort) {
+    struct step_search *search = input->context.work;
     struct page_frame *frame = &search->frame;
     size_t count = input->page.count;
 
@@ -687,12 +588,11 @@ int qres_transform_encode_priced(const struct qres_transform_input *input,
         price, page, size, written);
 }
 
-static int encode_page(const struct qres_transform_input *input,
-                       const struct effort *effort, uint32_t price,
-                       struct step_tree *tree, struct qres_writer *out) {
+int qres_transform_encode_with(const struct qres_transform_input *input,
+                               const struct effort *effort, uint32_t price,
+                               uint8_t *page, size_t size, size_t *written) {
     struct step_search *search = input->context.work;
     size_t bound = QRES_PAGE_BOUND(input->page.count, 8);
-    const uint8_t *given = tree != NULL && tree->size != 0 ? tree->bytes : NULL;
     struct encoding best = {0};
 
     if (input->page.count - 1 >= QRES_ROWS_MAX ||
@@ -700,54 +600,26 @@ static int encode_page(const struct qres_transform_input *input,
         input->page.level > QRES_LEVEL_ARCHIVE ||
         input->page.column->type >= QRES_TYPE_BYTES ||
         input->plan.signal_count > input->page.column->reference_count ||
-        begin_search(search, input, effort) != QRES_OK) {
+        qres_search_begin(input, effort) != QRES_OK) {
         return QRES_E_ARG;
     }
     search->price = price;
-    search->page_ratio = PAGE_RATIO_LOW;
     best.bytes = scratch_take(&search->frame.scratch, 3 * bound);
     search->end = best.bytes + 3 * bound;
-    if (out->size > 2 && (given != NULL || survey(search, out->size))) {
+    if (size > 2 && survey(search, size)) {
         memcpy(search->frame.root.values, input->page.cells,
                input->page.count * sizeof(int64_t));
         qres_sequence_from_cells(&search->frame.root);
-        best.cost = (out->size < bound ? out->size : bound) - 1;
-        if (tree != NULL && given == NULL) {
-            best.tree = scratch_take(&search->frame.scratch, TREE_WORK_SIZE);
-        }
-        encode_sequence(search, &search->frame.root, 0, given, &best);
+        best.cost = (size < bound ? size : bound) - 1;
+        encode_sequence(search, &search->frame.root, 0, &best);
     }
     if (best.size == 0) {
         return QRES_E_SPACE;
     }
-    if (best.tree != NULL) {
-        tree->size = (uint16_t)best.tree_size;
-        memcpy(tree->bytes, best.tree, best.tree_size);
-    }
-    qres_writer_u8(out, QRES_METHOD_TRANSFORMED);
-    qres_writer_u8(out, (uint8_t)(best.operands | (unsigned)input->page.level
-                                                      << QRES_REFERENCES_MAX));
-    qres_writer_bytes(out, best.bytes, best.size);
-    return out->error;
-}
-
-int qres_transform_encode_tree(const struct qres_transform_input *input,
-                               const struct effort *effort,
-                               struct step_tree *tree,
-                               struct qres_writer *out) {
-    return encode_page(input, effort, 0, tree, out);
-}
-
-int qres_transform_encode_with(const struct qres_transform_input *input,
-                               const struct effort *effort, uint32_t price,
-                               uint8_t *page, size_t size, size_t *written) {
-    struct qres_writer out;
-    int error;
-
-    qres_writer_init(&out, page, size);
-    error = encode_page(input, effort, price, NULL, &out);
-    if (error == QRES_OK) {
-        *written = out.position;
-    }
-    return error;
+    page[0] = QRES_METHOD_TRANSFORMED;
+    page[1] = (uint8_t)(best.operands | (unsigned)input->page.level
+                                            << QRES_REFERENCES_MAX);
+    memcpy(page + 2, best.bytes, best.size);
+    *written = 2 + best.size;
+    return QRES_OK;
 }

@@ -93,6 +93,11 @@ transform_split qres_split_dictionary, qres_split_folded, qres_split_runs,
 
 /* ---- step_search.c ------------------------------------------------------- */
 
+/* Prepares a search at the start of input->context.work. The root has memory
+ * but no values yet. QRES_E_ARG: a signal or an operand is missing. */
+int qres_search_begin(const struct qres_transform_input *input,
+                      const struct effort *effort);
+
 /* Adds a child of `count` integers with the parent's rows and operands. It is
  * main if the parent is and `is_main` is set. */
 struct sequence *qres_child_add(struct step_search *search,
@@ -127,8 +132,6 @@ struct encoding {
     size_t estimate; /* the sum of the estimates of its leaves */
     unsigned step_count;
     unsigned operands;
-    uint8_t *tree; /* its nodes; NULL: they are not recorded */
-    size_t tree_size;
 };
 
 /* Starts a trial with a step's header. Returns 0 if it cannot beat `best`. */
@@ -137,41 +140,14 @@ int qres_trial_begin(const struct step_search *search,
                      struct encoding *trial);
 void qres_trial_keep(struct encoding *best, const struct encoding *trial);
 
-/* Tries the entropy coders, or only the `given` one if it suits the length.
- * `estimate` is from qres_estimate_size, or 0 with a given coder. */
+/* Tries the entropy coders. `estimate` is from qres_estimate_bits, in bytes. */
 void qres_leaves_try(struct step_search *search,
                      const struct sequence *sequence, size_t estimate,
-                     const struct page_choice *given, struct encoding *best);
+                     struct encoding *best);
 
-/* ---- step_tree.c --------------------------------------------------------- */
-
-/*
- * A node of a step_tree is its size in two bytes, an entry of the table of
- * transforms, the candidate's parameters, and the nodes of its children. A leaf
- * has a page_choice instead. A node that ends after its size is searched again.
- */
-#define NODE_HEAD_SIZE 2
-#define NODE_LEAF      255 /* in place of an entry */
-/* Each level of a search holds its best tree and a trial. */
-#define TREE_WORK_SIZE ((size_t)2 * (STEP_DEPTH_MAX + 2) * STEP_TREE_SIZE)
-
-/* These append to the empty node of a trial, if that is recorded. */
-void qres_tree_put_step(struct encoding *trial, unsigned entry,
-                        const struct candidate *candidate);
-void qres_tree_put_leaf(struct encoding *trial,
-                        const struct page_choice *choice);
-
-/* Reads a node into a candidate that has its kind. Returns the first child. */
-const uint8_t *qres_tree_get_step(const uint8_t *node,
-                                  struct candidate *candidate);
-
-static inline const uint8_t *node_end(const uint8_t *node) {
-    return node + qres_load16(node);
-}
-
-static inline int is_empty_node(const uint8_t *node) {
-    return node == NULL || qres_load16(node) == NODE_HEAD_SIZE;
-}
+/* Writes the head and the parameters of a step. */
+void qres_step_put(const struct tree_step *step, unsigned kind_bits,
+                   struct qres_writer *out);
 
 /* ---- size_estimate.c ----------------------------------------------------- */
 
@@ -182,6 +158,11 @@ static inline uint32_t log2_q8(uint64_t x) {
 
     return ((63 - zeros) << 8) + fraction +
            (fraction * (256 - fraction) * 89 >> 16);
+}
+
+/* Irregular indexes that cover `count` evenly, so that no period misleads. */
+static inline size_t spread_index(size_t probe, size_t count) {
+    return (probe * 40503u & 0xffff) * count >> 16;
 }
 
 /* A rough code length in bits for the difference a - b. */

@@ -69,6 +69,58 @@ QRES_SIMD static size_t scan_others(const int64_t *values, size_t count,
     return i;
 }
 
+QRES_SIMD static size_t scan_equal(const int64_t *values, size_t count,
+                                   uint64_t value, size_t *equal) {
+    simd_u64 counts = {0};
+    size_t i = 0;
+
+    for (; i + SCAN_LANES <= count; i += SCAN_LANES) {
+        counts -= (simd_u64)(scan_load(values + i) == value);
+    }
+    *equal = simd_sum((simd_u32)counts);
+    return i;
+}
+
+QRES_SIMD static size_t scan_edges(const int64_t *values, size_t count,
+                                   uint64_t usual, uint16_t *edges,
+                                   size_t *edge_count) {
+    uint64_t last = 1;
+    size_t found = 0;
+    size_t i = 0;
+
+    for (; i + 64 <= count; i += 64) {
+        uint64_t equal = 0;
+
+        SIMD_UNROLL
+        for (size_t j = 0; j < 64; j += SIMD_LANES) {
+            const int64_t *at = values + i + j;
+            simd_u32 halves[2];
+
+            simd_unzip((simd_u32)(scan_load(at) == usual),
+                       (simd_u32)(scan_load(at + SCAN_LANES) == usual), halves);
+            equal |= (uint64_t)simd_mask((simd_i32)halves[0]) << j;
+        }
+        for (uint64_t left = equal ^ (equal << 1 | last); left != 0;
+             left &= left - 1) {
+            edges[found++] = (uint16_t)(i + (size_t)__builtin_ctzll(left));
+        }
+        last = equal >> 63;
+    }
+    *edge_count = found;
+    return i;
+}
+
+/* Works from the end, and returns how many values it has done there. */
+QRES_SIMD static size_t scan_subtract(int64_t *values, size_t count) {
+    size_t end = count;
+
+    for (; end > SCAN_LANES; end -= SCAN_LANES) {
+        simd_store(values + end - SCAN_LANES,
+                   (simd_u32)scan_steps(values + end - SCAN_LANES));
+    }
+    return count - end;
+}
+
 QRES_SIMD static size_t scan_leaps(const int64_t *values, size_t count,
                                    uint64_t limit, size_t *leaps) {
     simd_u64 counts = {0};
@@ -159,6 +211,36 @@ int qres_scan_contains(const int64_t *values, size_t count, int64_t value) {
         i++;
     }
     return i < count;
+}
+
+size_t qres_scan_equal(const int64_t *values, size_t count, int64_t value) {
+    size_t equal = 0;
+    size_t i = SCAN_VECTORS(scan_equal(values, count, (uint64_t)value, &equal));
+
+    for (; i < count; i++) {
+        equal += values[i] == value;
+    }
+    return equal;
+}
+
+size_t qres_scan_edges(const int64_t *values, size_t count, int64_t usual,
+                       uint16_t *edges) {
+    size_t found = 0;
+    size_t i =
+        SCAN_VECTORS(scan_edges(values, count, (uint64_t)usual, edges, &found));
+
+    for (; i < count; i++) {
+        edges[found] = (uint16_t)i;
+        found += (values[i] != usual) != found % 2;
+    }
+    return found;
+}
+
+void qres_scan_subtract(int64_t *values, size_t count) {
+    for (size_t i = count - SCAN_VECTORS(scan_subtract(values, count));
+         --i != 0;) {
+        values[i] = qres_sub64_wrap(values[i], values[i - 1]);
+    }
 }
 
 size_t qres_scan_leaps(const int64_t *values, size_t count, uint64_t limit) {

@@ -17,6 +17,16 @@ value_bounds qres_scan_bounds(const int64_t *values, size_t count);
 
 int qres_scan_contains(const int64_t *values, size_t count, int64_t value);
 
+size_t qres_scan_equal(const int64_t *values, size_t count, int64_t value);
+
+/* Lists where stretches of values other than `usual` begin and end, except an
+ * end at `count`. Returns their number. `edges` has `count` entries. */
+size_t qres_scan_edges(const int64_t *values, size_t count, int64_t usual,
+                       uint16_t *edges);
+
+/* Subtracts its predecessor from each value but the first. */
+void qres_scan_subtract(int64_t *values, size_t count);
+
 /* Counts the wrapped differences that exceed `limit` in magnitude. */
 size_t qres_scan_leaps(const int64_t *values, size_t count, uint64_t limit);
 

@@ -14,18 +14,14 @@ enum effort_kind {
     EFFORT_BEST,
     EFFORT_EDGE, /* levels fast and edge */
     EFFORT_QUICK,
-    EFFORT_ARRAY,    /* level archive, without side data */
-    EFFORT_RECORDER, /* level archive, for tables that favour speed */
-    EFFORT_TABLE,    /* level archive, for other tables */
-    EFFORT_SMALL,    /* replaces EFFORT_TABLE where start-up takes the time */
-    EFFORT_LARGE,    /* replaces EFFORT_TABLE where reading time matters */
+    EFFORT_ARRAY, /* level archive, without side data */
+    EFFORT_BRIEF, /* level archive, for lone pages and sequences */
+    EFFORT_TABLE, /* level archive, for tables */
+    EFFORT_STANDARD,
     EFFORT_COUNT
 };
 
 struct effort {
-    uint8_t small_kind; /* the settings for a small table; 0: the same */
-    uint8_t large_kind; /* the settings for a large table; 0: the same */
-
     /* Pages. */
     uint8_t is_brief;        /* as in struct qres_page_input */
     uint16_t lanes_rows_min; /* shorter pages use the coders of level edge */
@@ -40,26 +36,23 @@ struct effort {
     uint8_t relation_share; /* of its column that any relation must save */
     uint8_t predictor_max;  /* linear predictors of a column */
     uint8_t predicted_cost_min; /* Q8 bits per row of a column with any */
-    uint8_t predictor_share;    /* saved per page that one reads; 0: any */
     uint8_t uses_contexts;      /* which only symbol leaves read */
 
     /* The steps of a transformed page. */
-    uint8_t budget;          /* values that may be split, per row */
-    uint8_t reserve_share;   /* of the budget, kept for alternatives; 0: none */
-    uint8_t step_share;      /* that a step must be estimated to save */
-    uint8_t hope_share;      /* of an estimate, that further steps may save */
-    uint8_t page_share;      /* that the page must save */
-    uint16_t match_share;    /* of the values that must start a repeat */
-    uint8_t match_bits;      /* that a match must replace */
-    uint8_t small_share;     /* of the mean page: smaller ones are left alone */
+    uint8_t search_bits;   /* per value: costlier pipeline pages get a search */
+    uint8_t budget;        /* values that may be split, per row */
+    uint8_t reserve_share; /* of the budget, kept for alternatives; 0: none */
+    uint8_t step_share;    /* that a step must be estimated to save */
+    uint8_t hope_share;    /* of an estimate, that further steps may save */
+    uint8_t page_share;    /* that the page must save */
+    uint16_t match_share;  /* of the values that must start a repeat */
+    uint8_t match_bits;    /* that a match must replace */
     uint16_t leaf_rows_min;  /* shorter leaves use Rice codes */
     uint8_t tiny_size;       /* bytes: smaller short leaves are range pages */
     uint16_t range_rows_end; /* longer leaves are not range pages */
     uint8_t range_bits_max;  /* per value of a longer range leaf; 0: any */
     uint8_t grid_bits_min;   /* per value that may lie on a grid */
     uint8_t rises_per_fall;  /* of a sequence that is worth differencing */
-    uint8_t slow_step_share; /* that keys and grids must save; 0: any */
-    uint8_t prices_formulas; /* those of long pages must save a third */
     uint8_t uses_symbols;    /* 0: no symbol leaves, and one coder per leaf */
     uint8_t regroups;        /* idle values and dictionaries of floats */
     uint8_t folds;           /* dictionaries in order of frequency */
@@ -92,7 +85,7 @@ QRES_API const struct effort *qres_effort_from_level(unsigned level);
 static inline const struct effort *effort_from_flags(int is_thorough,
                                                      int is_brief) {
     return &qres_efforts[is_thorough ? EFFORT_BEST
-                         : is_brief  ? EFFORT_RECORDER
+                         : is_brief  ? EFFORT_BRIEF
                                      : EFFORT_EDGE];
 }
 

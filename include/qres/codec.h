@@ -32,7 +32,8 @@ enum qres_level {
     QRES_LEVEL_EDGE,    /* 1: adaptive range coder */
     QRES_LEVEL_BEST,    /* 2: context mixing; the smallest output */
     QRES_LEVEL_ARCHIVE, /* 3: lanes; small, and fast to read */
-    QRES_LEVEL_QUICK    /* 4: split Rice; the fastest to write and to read */
+    QRES_LEVEL_QUICK,   /* 4: split Rice; the fastest to write and to read */
+    QRES_LEVEL_STANDARD /* 5: pipeline pages; only for qres/file.h */
 };
 #define QRES_LEVEL_DEFAULT QRES_LEVEL_EDGE
 
@@ -55,6 +56,7 @@ enum qres_method {
     QRES_METHOD_LISTED,      /* lanes, and a list of corrections */
     QRES_METHOD_TRANSFORMED, /* see qres/transform.h */
     QRES_METHOD_QUICK,       /* see qres/quick.h */
+    QRES_METHOD_PIPELINE,    /* see qres/transform.h */
     QRES_METHOD_COUNT
 };
 

@@ -26,7 +26,7 @@ extern "C" {
 
 /* The version of the specification that this library implements. */
 #define QRES_SPEC_MAJOR 1
-#define QRES_SPEC_MINOR 4
+#define QRES_SPEC_MINOR 5
 
 /* A format version as a number. A file records the oldest version that can read
  * it. This library reads FIRST, and 1.0 to NEWEST. */
@@ -36,6 +36,7 @@ extern "C" {
 #define QRES_FORMAT_SWIFT         QRES_FORMAT(1, 1) /* for swift pages */
 #define QRES_FORMAT_TRANSFORMS    QRES_FORMAT(1, 3) /* qres/transform.h */
 #define QRES_FORMAT_QUICK         QRES_FORMAT(1, 4) /* for QRES_LEVEL_QUICK */
+#define QRES_FORMAT_PIPELINE      QRES_FORMAT(1, 5) /* QRES_LEVEL_STANDARD */
 #define QRES_FORMAT_NEWEST        QRES_FORMAT(QRES_SPEC_MAJOR, QRES_SPEC_MINOR)
 
 /* ---- chunks -------------------------------------------------------------- */
@@ -198,7 +199,8 @@ struct qres_crew {
 
 /* The search for transformed pages, which require a level from 1 to 3 and
  * QRES_FORMAT_TRANSFORMS. At QRES_LEVEL_BEST, any search is thorough.
- * QRES_LEVEL_ARCHIVE never uses the slow symbol coder. */
+ * QRES_LEVEL_ARCHIVE never uses the slow symbol coder, and QRES_LEVEL_STANDARD
+ * ignores this setting. */
 enum qres_transforms {
     QRES_TRANSFORMS_OFF,
     QRES_TRANSFORMS_FAST,    /* only for large gains */
@@ -209,8 +211,10 @@ enum qres_transforms {
  * `rows` defaults to QRES_ROWS_DEFAULT_AT(level), or fewer for wide tables.
  * Swift pages (a faster coder for QRES_LEVEL_EDGE) are written only if `format`
  * is at least QRES_FORMAT_SWIFT, and quick pages at QRES_LEVEL_ARCHIVE only if
- * it is at least QRES_FORMAT_QUICK. To append, set the "append" fields, the
- * file's prior, and a `format` no higher than the file's. */
+ * it is at least QRES_FORMAT_QUICK. From QRES_FORMAT_PIPELINE, that level with
+ * QRES_TRANSFORMS_THOROUGH is QRES_LEVEL_STANDARD with a longer search. To
+ * append, set the "append" fields, the file's prior, and a `format` no higher
+ * than the file's. */
 struct qres_encoder_config {
     const struct qres_column *columns; /* [column_count] */
     uint32_t column_count;             /* 1..QRES_COLUMNS_MAX */

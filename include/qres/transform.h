@@ -37,6 +37,11 @@ enum qres_transform {
     QRES_TRANSFORM_MATCHES,    /* copies of earlier differences */
     QRES_TRANSFORM_DELTA,      /* differences */
     QRES_TRANSFORM_WRAP,       /* values modulo a range */
+    /* The remaining kinds occur only in pipeline pages. */
+    QRES_TRANSFORM_SPARSE, /* the stretches that differ from a usual value */
+    QRES_TRANSFORM_FILTER, /* linear prediction of differences */
+    QRES_TRANSFORM_CODES,  /* leaf: exponential-Golomb codes */
+    QRES_TRANSFORM_TOKENS, /* leaf: tANS with contexts */
     QRES_TRANSFORM_COUNT
 };
 
@@ -60,15 +65,26 @@ struct qres_transform_context {
 
 /* ---- reading ------------------------------------------------------------- */
 
+/* Returns 1 if a page consists of steps: a transformed or a pipeline page. */
+static inline int qres_transform_has_steps(const uint8_t *page, size_t size) {
+    return size > 1 && (page[0] == QRES_METHOD_TRANSFORMED ||
+                        page[0] == QRES_METHOD_PIPELINE);
+}
+
 /* Returns the references whose cells a page of any method requires, as bits. */
 static inline unsigned qres_transform_operands(const uint8_t *page,
                                                size_t size) {
-    return size > 1 && page[0] == QRES_METHOD_TRANSFORMED ? page[1] & 63u : 0;
+    return qres_transform_has_steps(page, size) ? page[1] & 63u : 0;
 }
 
-/* Returns the level that wrote a transformed page; 0 for another method. */
+/* Returns the level that wrote a page of steps; 0 for another method. */
 static inline unsigned qres_transform_level(const uint8_t *page, size_t size) {
-    return size > 1 && page[0] == QRES_METHOD_TRANSFORMED ? page[1] / 64u : 0;
+    if (!qres_transform_has_steps(page, size)) {
+        return 0;
+    }
+    return page[0] == QRES_METHOD_PIPELINE && page[1] < 64
+               ? (unsigned)QRES_LEVEL_STANDARD
+               : page[1] / 64u;
 }
 
 /* Returns the bits 1 << enum qres_transform of a page's steps, without decoding

@@ -18,6 +18,7 @@ const struct bench_level bench_levels[] = {
     {QRES_LEVEL_BEST, "qres level 2", "qres best"},
     {QRES_LEVEL_ARCHIVE, "qres level 3", "qres archive"},
     {QRES_LEVEL_QUICK, "qres level 4", "qres quick"},
+    {QRES_LEVEL_STANDARD, "qres level 5", "qres standard"},
 };
 const size_t bench_level_count = sizeof bench_levels / sizeof bench_levels[0];
 

@@ -72,7 +72,7 @@ static int pack_memory(const char *name, struct input *in, const char *level,
     job.pack.in = in;
     job.pack.out = out;
     job.pack.format = QRES_FORMAT_NEWEST;
-    job.pack.level = QRES_LEVEL_ARCHIVE;
+    job.pack.level = QRES_LEVEL_STANDARD;
     job.pack.choice.absolute = max_error;
     if (level != NULL) {
         result = level_choose(level, &job.pack.level, &fault);

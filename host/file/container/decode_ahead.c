@@ -79,26 +79,31 @@ static void decode_page(void *context, uint32_t index, uint32_t worker) {
         operands.cells[i] = other->cells;
         operands.types[i] = ahead->schema->columns[other->column].type;
     }
+    if (ahead->workers[worker].group != page->group) {
+        ahead->workers[worker].group = page->group;
+        ahead->workers[worker].order.key = 0;
+    }
     if (page->result == QRES_OK) {
-        page->result =
-            qres_transform_decode(&output, &operands, bytes, page->size);
+        page->result = qres_transform_decode_ordered(
+            &output, &operands, &ahead->workers[worker].order, bytes,
+            page->size);
     }
 }
 
 static uint64_t estimate_page_cost(const struct decoded_page *page,
                                    const uint8_t *bytes) {
+    unsigned level;
     bool is_fast;
 
     if (page->size == 0 || page->rows == 0) {
         return 0;
     }
-    if (bytes[0] != QRES_METHOD_TRANSFORMED) {
+    if (!qres_transform_has_steps(bytes, page->size)) {
         return qres_transform_leaf_cost(bytes, page->rows, 0);
     }
-    is_fast =
-        qres_transform_level(bytes, page->size) == QRES_LEVEL_ARCHIVE &&
-        (qres_transform_steps(bytes, page->size) >> QRES_TRANSFORM_SYMBOLS &
-         1) == 0;
+    /* Only these levels write leaves that decode slowly. */
+    level = qres_transform_level(bytes, page->size);
+    is_fast = level != QRES_LEVEL_EDGE && level != QRES_LEVEL_BEST;
     return (uint64_t)page->rows * (is_fast ? FAST_STEPS_COST : SLOW_STEPS_COST);
 }
 
@@ -144,7 +149,8 @@ void decode_ahead_run(struct decode_ahead *ahead, const uint8_t *bytes,
         rows = ahead->pages.items[i].rows > rows ? ahead->pages.items[i].rows
                                                  : rows;
     }
-    size = (QRES_PAGE_WORK_SIZE(rows) + QRES_TRANSFORM_DECODE_SIZE(rows) + 63) &
+    size = (QRES_PAGE_WORK_SIZE(rows) + QRES_TRANSFORM_DECODE_SIZE(rows) +
+            KEY_ORDER_SIZE(rows) + 63) &
            ~(size_t)63;
     if (size > ahead->work_size) {
         free(ahead->work);
@@ -154,6 +160,11 @@ void decode_ahead_run(struct decode_ahead *ahead, const uint8_t *bytes,
     if (ahead->work == NULL) {
         decode_ahead_clear(ahead);
         return;
+    }
+    for (uint32_t i = 0; i < ahead->crew.worker_count; i++) {
+        ahead->workers[i].order = key_order_at(
+            ahead->work + (i + 1) * ahead->work_size - KEY_ORDER_SIZE(rows),
+            rows);
     }
     ahead->bytes = bytes;
     ahead->bytes_offset = offset;

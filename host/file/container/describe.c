@@ -15,10 +15,10 @@
 
 const char *method_name(enum qres_method method) {
     static const char *const names[QRES_METHOD_COUNT] = {
-        "raw",    "constant",    "packed", "rice",  "range",
-        "mix",    "smooth",      "direct", "lanes", "swift",
-        "listed", "transformed", "quick"};
-    _Static_assert(QRES_METHOD_COUNT == 13, "a name for each");
+        "raw",    "constant",    "packed", "rice",    "range",
+        "mix",    "smooth",      "direct", "lanes",   "swift",
+        "listed", "transformed", "quick",  "pipeline"};
+    _Static_assert(QRES_METHOD_COUNT == 14, "a name for each");
 
     return names[method];
 }
@@ -37,7 +37,8 @@ const char *method_words(enum qres_method method) {
         "single lane",
         "lanes with correction list",
         "transformed",
-        "split Rice codes"};
+        "split Rice codes",
+        "pipeline"};
 
     return words[method];
 }
@@ -123,7 +124,9 @@ void describe_transforms(unsigned steps, char *text, size_t size) {
         "runs",
         "matches",
         "delta",
-        "wrap"};
+        "wrap",
+        "sparse",
+        "filter"};
     const char *separator = "; transforms: ";
 
     for (unsigned i = 0; i < QRES_TRANSFORM_COUNT; i++) {

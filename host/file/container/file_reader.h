@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "internal/pipeline.h"
 #include "qres/file.h"
 #include "text_table.h"
 
@@ -83,6 +84,10 @@ struct decode_ahead {
     unsigned depth;         /* of the columns whose turn it is */
     uint8_t *work;          /* [worker_count][work_size] */
     size_t work_size;
+    struct {
+        struct key_order order; /* in the worker's memory */
+        size_t group;           /* that it belongs to */
+    } workers[QRES_WORKERS_MAX];
     uint64_t end; /* offset behind what was looked at */
 };
 
@@ -130,6 +135,7 @@ struct file_reader {
     uint64_t schema_offset;
     void *work; /* of page decoders, for work_rows rows */
     uint32_t work_rows;
+    struct key_order order; /* in `work`; of the group at signals_start */
     int64_t **early; /* [columns] cells decoded before their turn, or NULL */
     uint32_t early_count;
     int64_t *lent; /* see file_reader_lend_cells */

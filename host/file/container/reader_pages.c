@@ -76,6 +76,8 @@ void file_reader_drop_work(struct file_reader *reader) {
 
 /* Memory for pages of so many rows. */
 static int make_work(struct file_reader *reader, uint32_t rows) {
+    size_t size;
+
     if (reader->work_rows >= rows) {
         return QRES_OK;
     }
@@ -84,11 +86,12 @@ static int make_work(struct file_reader *reader, uint32_t rows) {
     if (NATIVE_ONLY(rows > QRES_ROWS_MAX / 2)) {
         rows = QRES_ROWS_MAX;
     }
-    reader->work =
-        malloc(QRES_PAGE_WORK_SIZE(rows) + QRES_TRANSFORM_DECODE_SIZE(rows));
+    size = QRES_PAGE_WORK_SIZE(rows) + QRES_TRANSFORM_DECODE_SIZE(rows);
+    reader->work = malloc(size + KEY_ORDER_SIZE(rows));
     if (reader->work == NULL) {
         return QRES_E_MEMORY;
     }
+    reader->order = key_order_at((uint8_t *)reader->work + size, rows);
     reader->work_rows = rows;
     return QRES_OK;
 }
@@ -120,9 +123,7 @@ void file_reader_lend_cells(struct file_reader *reader, int64_t *cells,
 static unsigned mark_references(struct file_reader *reader, uint32_t column,
                                 const struct file_page *page) {
     const struct qres_column *chosen = &reader->schema.columns[column];
-    unsigned signals = NATIVE_ONLY(true)
-                           ? qres_transform_signals(page->bytes, page->size)
-                           : ~0u;
+    unsigned signals = qres_transform_signals(page->bytes, page->size);
     unsigned operands = qres_transform_operands(page->bytes, page->size);
 
     for (unsigned i = 0; i < chosen->reference_count; i++) {
@@ -171,6 +172,7 @@ static int begin_signals(struct file_reader *reader,
     reader->signals = NULL;
     reader->marks = NULL;
     reader->signals_start = group->start;
+    reader->order.key = 0;
     file_reader_drop_early(reader);
     for (uint32_t i = 0; i < count; i++) {
         any |= reader->schema.columns[i].reference_count;
@@ -203,10 +205,6 @@ static void copy_cells(const struct file_reader *reader, uint32_t column,
     }
 }
 
-static bool is_transformed(const struct file_page *page) {
-    return page->size != 0 && page->bytes[0] == QRES_METHOD_TRANSFORMED;
-}
-
 /* One page whose references are known. */
 static int decode(struct file_reader *reader, const struct file_group *group,
                   uint32_t column, const struct file_page *page,
@@ -230,10 +228,10 @@ static int decode(struct file_reader *reader, const struct file_group *group,
     if (is_referred) {
         output.links.signal = reader->signals + column * rows;
     }
-    if (is_transformed(page)) {
+    if (qres_transform_has_steps(page->bytes, page->size)) {
         context.work = (uint8_t *)reader->work + QRES_PAGE_WORK_SIZE(rows);
-        result =
-            qres_transform_decode(&output, &context, page->bytes, page->size);
+        result = qres_transform_decode_ordered(
+            &output, &context, &reader->order, page->bytes, page->size);
         if (result == QRES_OK && target->samples != NULL) {
             copy_cells(reader, column, target->cells, rows, target);
         }

@@ -184,7 +184,7 @@ static int configure_writer(struct merge_job *merge) {
     merge->pack = (struct pack_job){
         .out = &merge->out,
         .progress = {request->options.progress, request->options.context},
-        .level = QRES_LEVEL_ARCHIVE,
+        .level = QRES_LEVEL_STANDARD,
         .group = request->group_rows,
         .crew = qres_threads_crew(merge->threads),
         .format = QRES_FORMAT_NEWEST,
@@ -195,7 +195,7 @@ static int configure_writer(struct merge_job *merge) {
     } else if (format == QRES_FORMAT_QUICK && !merge->first->is_converted) {
         RETURN_IF_ERROR(keep_append_level(merge));
         if (merge->pack.level != QRES_LEVEL_QUICK) {
-            merge->pack.level = QRES_LEVEL_ARCHIVE;
+            merge->pack.level = QRES_LEVEL_STANDARD;
         }
     }
     return request->plan.level == NULL

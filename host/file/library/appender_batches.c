@@ -244,7 +244,7 @@ static int pack_directly(struct qres_appender *appender,
         appender->packer.chooses_time = true;
         appender->packer.checks_times = true;
         job.out = &appender->out;
-        job.level = appender->has_level ? job.level : QRES_LEVEL_ARCHIVE;
+        job.level = appender->has_level ? job.level : QRES_LEVEL_STANDARD;
         result =
             typed_packer_open(&appender->packer, &job, &appender->plan, fault);
     }

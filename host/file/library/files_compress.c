@@ -41,7 +41,7 @@ static int choose_type(const char *name, uint32_t *type, struct fault *fault) {
 static int choose_level(struct pack_job *job, const char *name,
                         struct fault *fault) {
     if (name == NULL && job->prior.bytes == NULL) {
-        job->level = QRES_LEVEL_ARCHIVE;
+        job->level = QRES_LEVEL_STANDARD;
         return QRES_OK;
     }
     if (level_choose(name, &job->level, fault) != QRES_OK) {

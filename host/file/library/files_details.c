@@ -568,7 +568,9 @@ static void describe_column(struct walk *walk, uint32_t index) {
     table_encoding_string(&walk->encoding, stored->spelled,
                           sizeof stored->spelled);
     describe_front(column, stored->coded_as);
-    if (stored->pages[QRES_METHOD_QUICK].count != 0 &&
+    if (stored->pages[QRES_METHOD_QUICK].count +
+                stored->pages[QRES_METHOD_PIPELINE].count !=
+            0 &&
         column->front.base == QRES_BASE_ORDERED) {
         (void)snprintf(stored->coded_as, DESCRIBE_SIZE, "chosen per page");
     }

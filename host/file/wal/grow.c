@@ -68,7 +68,6 @@ static int pack_first(const struct row_text *rows, struct pack_job *job,
     /* Compaction searches for transforms; recording at level 1 stays cheap. */
     if (job->level >= QRES_LEVEL_BEST) {
         job->format = QRES_FORMAT_NEWEST;
-        job->prefers_speed = true;
     }
     job->kind = SOURCE_CSV;
     job->quotes_strings |= rows->kind == ROWS_FROM_JSON;

@@ -124,7 +124,13 @@ static uint8_t level_of_page(const struct append_job *job,
                              const struct file_page *page) {
     unsigned method = page->bytes[0] & 15;
 
-    if (job->format >= QRES_FORMAT_QUICK) {
+    if (job->format >= QRES_FORMAT_PIPELINE) {
+        return qres_transform_level(page->bytes, page->size) ==
+                       QRES_LEVEL_ARCHIVE
+                   ? QRES_LEVEL_ARCHIVE
+                   : QRES_LEVEL_STANDARD;
+    }
+    if (job->format == QRES_FORMAT_QUICK) {
         return method == QRES_METHOD_QUICK ? QRES_LEVEL_QUICK
                                            : QRES_LEVEL_ARCHIVE;
     }
@@ -176,8 +182,9 @@ static int look_at_end(struct append_job *job, struct input *file,
                                         &places[count - 1], fault));
     }
     /* Raw and constant pages reveal no level. */
-    job->level = job->format == QRES_FORMAT_QUICK ? QRES_LEVEL_QUICK
-                                                  : QRES_LEVEL_DEFAULT;
+    job->level = job->format >= QRES_FORMAT_PIPELINE ? QRES_LEVEL_STANDARD
+                 : job->format == QRES_FORMAT_QUICK  ? QRES_LEVEL_QUICK
+                                                     : QRES_LEVEL_DEFAULT;
     if (job->format >= QRES_FORMAT_LANES && count != 0) {
         RETURN_IF_ERROR(find_level(job, count - 1, fault));
     }

@@ -76,11 +76,10 @@ static const struct {
     const char *number;
     const char *name;
     unsigned format;
-} levels[] = {{"0", "fast", QRES_FORMAT_FIRST},
-              {"1", "edge", QRES_FORMAT_FIRST},
-              {"2", "best", QRES_FORMAT_FIRST},
-              {"3", "archive", QRES_FORMAT_LANES},
-              {"4", "quick", QRES_FORMAT_QUICK}};
+} levels[] = {
+    {"0", "fast", QRES_FORMAT_FIRST},  {"1", "edge", QRES_FORMAT_FIRST},
+    {"2", "best", QRES_FORMAT_FIRST},  {"3", "archive", QRES_FORMAT_LANES},
+    {"4", "quick", QRES_FORMAT_QUICK}, {"5", "standard", QRES_FORMAT_PIPELINE}};
 
 const char *level_name(unsigned level) {
     return levels[level].name;
@@ -92,7 +91,7 @@ unsigned level_format(unsigned level) {
 
 int level_choose(const char *name, uint8_t *level, struct fault *fault) {
     *level = QRES_LEVEL_DEFAULT;
-    for (uint8_t i = 0; i <= QRES_LEVEL_QUICK && name != NULL; i++) {
+    for (uint8_t i = 0; i <= QRES_LEVEL_STANDARD && name != NULL; i++) {
         if (strcmp(name, levels[i].number) == 0 ||
             strcmp(name, levels[i].name) == 0) {
             *level = i;
@@ -101,8 +100,9 @@ int level_choose(const char *name, uint8_t *level, struct fault *fault) {
     }
     return name == NULL
                ? QRES_OK
-               : fault_set(fault, QRES_E_ARG,
-                           "invalid level '%.40s': expected quick, "
-                           "archive or best, or edge or fast for devices",
-                           name);
+               : fault_set(
+                     fault, QRES_E_ARG,
+                     "invalid level '%.40s': expected quick, "
+                     "standard, archive or best, or edge or fast for devices",
+                     name);
 }

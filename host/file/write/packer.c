@@ -6,7 +6,6 @@
 #include "file_write_private.h"
 
 #include "fault.h"
-#include "internal/encoder_plan.h"
 #include "native_only.h"
 #include "packer.h"
 #include "sample_array.h"
@@ -27,27 +26,12 @@
 
 int table_plan_copy(struct table_plan *copy, const struct table_plan *plan) {
     RETURN_IF_ERROR(qres_dialect_copy(&copy->dialect, &plan->dialect));
-    RETURN_IF_ERROR(
-        qres_buffer_put(&copy->packed, plan->packed.data, plan->packed.size));
-    return qres_buffer_put(&copy->pages, plan->pages.data, plan->pages.size);
+    return qres_buffer_put(&copy->packed, plan->packed.data, plan->packed.size);
 }
 
 void table_plan_free(struct table_plan *plan) {
     qres_dialect_free(&plan->dialect);
     qres_buffer_free(&plan->packed);
-    qres_buffer_free(&plan->pages);
-}
-
-/* A table without a search leaves the plan that it received. */
-static int save_plan(const struct packer *packer) {
-    size_t size = qres_encoder_plan_size(packer->encoder);
-
-    if (size != 0) {
-        packer->plan->pages.size = 0;
-        RETURN_IF_ERROR(qres_buffer_put(&packer->plan->pages, NULL, size));
-        qres_encoder_plan_save(packer->encoder, packer->plan->pages.data);
-    }
-    return QRES_OK;
 }
 
 /* ---- what all kinds share ----------------------------------------------- */
@@ -134,7 +118,7 @@ static int check_group(const struct pack_job *job,
     return QRES_OK;
 }
 
-/* Arrays, level 1 and the recorder are for speed. Tables have side data. */
+/* Arrays and level 1 are for speed. Tables have side data. */
 static uint8_t choose_transforms(const struct pack_job *job,
                                  const struct qres_encoder_config *config) {
     bool is_table =
@@ -143,7 +127,7 @@ static uint8_t choose_transforms(const struct pack_job *job,
     if (job->format < QRES_FORMAT_TRANSFORMS) {
         return QRES_TRANSFORMS_OFF;
     }
-    return is_table && job->level == QRES_LEVEL_ARCHIVE && !job->prefers_speed
+    return is_table && job->level == QRES_LEVEL_ARCHIVE
                ? QRES_TRANSFORMS_THOROUGH
                : QRES_TRANSFORMS_FAST;
 }
@@ -155,7 +139,6 @@ int packer_open(struct packer *packer, const struct pack_job *job,
 
     memset(packer, 0, sizeof *packer);
     packer->out = job->out;
-    packer->plan = job->plan;
     if (result != QRES_OK) {
         return result;
     }
@@ -187,9 +170,6 @@ int packer_open(struct packer *packer, const struct pack_job *job,
     }
     if (!job->no_check) {
         qres_encoder_check(packer->encoder);
-    }
-    if (NATIVE_ONLY(job->plan != NULL && job->plan->pages.size != 0)) {
-        qres_encoder_plan_load(packer->encoder, job->plan->pages.data);
     }
     return QRES_OK;
 }
@@ -252,9 +232,7 @@ int packer_finish(struct packer *packer, struct pack_counts *counts,
                  ? write_pulled(packer, pull_last_chunks(packer), fault)
                  : pack_fail(fault, result);
     counts->mended += qres_encoder_mended(packer->encoder);
-    return result == QRES_OK && NATIVE_ONLY(packer->plan != NULL)
-               ? pack_fail(fault, save_plan(packer))
-               : result;
+    return result;
 }
 
 void packer_close(struct packer *packer) {

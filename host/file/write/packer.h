@@ -101,7 +101,6 @@ struct pack_kept {
 struct table_plan {
     struct qres_dialect dialect; /* as `packed` has unpacked */
     struct qres_buffer packed;   /* reused only for the same dialect */
-    struct qres_buffer pages;    /* see internal/encoder_plan.h */
 };
 
 /* `copy` must be empty. Returns 0 or QRES_E_MEMORY. */
@@ -119,7 +118,6 @@ struct pack_job {
     uint8_t level;
     bool no_cross;           /* no column is predicted from others */
     bool no_check;           /* bench: others do not decode what they wrote */
-    bool prefers_speed;      /* no thorough search for transforms */
     bool quotes_strings;     /* of a new text table; see qres_dialect */
     bool checks_times;       /* of a new text table; see time_check.h */
     bool checks_numbers;     /* append: see number_guard.c */
@@ -209,7 +207,6 @@ struct packer {
     struct qres_encoder *encoder;
     void *memory;
     struct output *out;
-    struct table_plan *plan;           /* or NULL */
     const struct bound_samples *bound; /* of samples; or NULL */
     struct qres_buffer trailer;        /* chunks to write just before END */
     struct qres_buffer pulled;         /* whole chunks from the encoder */

@@ -294,8 +294,8 @@ static void raise_format(struct table_packer *table,
     if (group != NULL && group->forms.has_series) {
         config->needs = QRES_FORMAT_TRANSFORMS;
     }
-    /* Level quick requires a format that has all shapes and forms anyway. */
-    if (table->job->tail == NULL && table->job->level != QRES_LEVEL_QUICK) {
+    /* These levels require a format that has all shapes and forms anyway. */
+    if (table->job->tail == NULL && table->job->level < QRES_LEVEL_ARCHIVE) {
         qres_table_encoder_format(table->source, config->needs);
     }
 }
@@ -306,8 +306,8 @@ static int remix_text(struct table_packer *table,
     bool is_json =
         job->rewrite != NULL && job->rewrite->kind == QRES_REWRITE_JSON;
 
-    if (job->tail != NULL ||
-        (job->level != QRES_LEVEL_BEST && job->level != QRES_LEVEL_ARCHIVE)) {
+    if (job->tail != NULL || job->level < QRES_LEVEL_BEST ||
+        job->level == QRES_LEVEL_QUICK) {
         return QRES_OK;
     }
     return small_table_remix(table->source, group, is_json, job->level,
@@ -327,7 +327,7 @@ static int note_dialect(struct table_packer *table) {
     if (NATIVE_ONLY(plan != NULL)) {
         table->check.dialect = plan->dialect;
         *packed = plan->packed;
-        *plan = (struct table_plan){.pages = plan->pages};
+        *plan = (struct table_plan){0};
     }
     RETURN_IF_ERROR(table_check_open(&table->check, table->dialect));
     RETURN_IF_ERROR(qres_buffer_put(&table->head, packed->data, packed->size));

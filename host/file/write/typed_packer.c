@@ -185,9 +185,6 @@ static int choose_quantum(struct typed_packer *packer, uint32_t column,
     return QRES_OK;
 }
 
-/* With more rows, the default level usually writes quick pages too. */
-#define TRIAL_ROWS_MAX 256
-
 static int choose_storage(struct typed_packer *packer,
                           const struct typed_slice *rows) {
     const struct tail *tail = packer->job.tail;
@@ -198,11 +195,9 @@ static int choose_storage(struct typed_packer *packer,
     forms->allows_series =
         pack_text_format(&packer->job) >= QRES_FORMAT_TRANSFORMS;
     forms->level = packer->job.level;
-    /* Quick pages require a format that has series, so no trial is needed. */
-    forms->has_series = forms->allows_series &&
-                        (forms->level == QRES_LEVEL_QUICK ||
-                         (forms->level == QRES_LEVEL_ARCHIVE &&
-                          packer->has_strings && rows->count > TRIAL_ROWS_MAX));
+    /* These levels require a format that has series, so no trial is needed. */
+    forms->has_series =
+        forms->allows_series && forms->level >= QRES_LEVEL_ARCHIVE;
     for (uint32_t i = 0; i < packer->schema->count && result == QRES_OK; i++) {
         struct typed_slice slice = {&rows->cells[i], rows->first, rows->count};
         struct typed_storage *storage = &packer->storage[i];

@@ -152,8 +152,7 @@ int segment_writer_open(struct segment_writer **writer, const char *path,
                         struct fault *fault) {
     struct segment_writer *made = calloc(1, sizeof *made);
     struct pack_job job = {.level = outline->is_quick ? QRES_LEVEL_QUICK
-                                                      : QRES_LEVEL_ARCHIVE,
-                           .prefers_speed = true};
+                                                      : QRES_LEVEL_ARCHIVE};
 
     *writer = made;
     if (made == NULL) {

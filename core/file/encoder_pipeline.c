@@ -1,0 +1,251 @@
+/*
+ * encoder_pipeline.c: the row groups of levels standard and archive.
+ *
+ * Module: file. Spec: spec/pipeline.md 5 (informative).
+ *
+ * Every column gets a pipeline page. A quick page is its rival, and so is a
+ * searched tree if the column costs more bits than the level's threshold. Pages
+ * read only the cells of other columns, so they are encoded in any order.
+ */
+#include "encoder.h"
+
+#include "internal/quick_rival.h"
+#include "qres/hash.h"
+
+#include <string.h>
+
+#define ROWS_FACTOR     4   /* between row groups that share their relations */
+#define GROWTH_SHARE    4   /* by which a row's bytes may then rise */
+#define SEARCH_SIZE_MIN 512 /* bytes: a smaller page is not worth a search */
+#define SEARCH_SHARE    32  /* that a search must save to be repeated */
+
+struct row_group {
+    struct qres_encoder *encoder;
+    const struct gathered *group;
+};
+
+/* A page that is being encoded. Kept in the workbench: stack frames are small. */
+struct page_job {
+    struct qres_transform_input input;
+    struct qres_page_output output;
+    struct qres_page_summary summary;
+    const struct qres_encoder *encoder;
+    struct workbench *bench;
+    struct slot *slot;
+};
+
+_Static_assert(sizeof(struct page_job) <= PAGE_TRIAL_SIZE, "workbench");
+
+/* ---- pages --------------------------------------------------------------- */
+
+/* Decodes a page of steps, and makes it the slot's if it restores the cells. */
+static int adopt_page(struct page_job *job, const struct qres_writer *page) {
+    const struct qres_page_input *input = &job->input.page;
+    struct workbench *bench = job->bench;
+
+    job->output = (struct qres_page_output){
+        .column = input->column,
+        .cells = (int64_t *)(void *)(bench->transform_work +
+                                     QRES_TRANSFORM_DECODE_SIZE(input->count)),
+        .count = input->count,
+        .links = input->links};
+    if (job->encoder->checks &&
+        (qres_transform_decode_ordered(&job->output, &job->input.context,
+                                       &bench->order, page->data,
+                                       page->position) != QRES_OK ||
+         memcmp(job->output.cells, input->cells,
+                input->count * sizeof *input->cells) != 0)) {
+        job->slot->mended = 1;
+        return 0;
+    }
+    memcpy(job->slot->memory, page->data, page->position);
+    job->slot->size = page->position;
+    return 1;
+}
+
+/* Returns 1 if a search saves enough to be repeated in the next row group. */
+static int search_tree(struct page_job *job) {
+    struct qres_transform_input *input = &job->input;
+    const struct effort *effort = job->encoder->effort;
+    size_t size = job->slot->size;
+    struct qres_writer page;
+
+    /* Pipeline pages have no signals for the leaves to read. */
+    input->plan.signal_count = 0;
+    input->plan.is_promising = 1;
+    input->page.level = QRES_LEVEL_ARCHIVE;
+    qres_writer_init(&page, job->bench->trial,
+                     size - size / effort->page_share);
+    if (qres_transform_encode_with(input, effort, 0, page.data, page.size,
+                                   &page.position) != QRES_OK) {
+        return 0;
+    }
+    /* An append continues at the level that the page records. */
+    if (job->encoder->level == QRES_LEVEL_STANDARD) {
+        page.data[1] =
+            (uint8_t)qres_transform_operands(page.data, page.position);
+    }
+    return adopt_page(job, &page) && page.position < size - size / SEARCH_SHARE;
+}
+
+/* A quick, raw or constant page. Returns 0 if it needs more than `limit`. */
+static int put_quick_page(struct page_job *job, struct stream_column *stream,
+                          size_t limit) {
+    struct qres_page_input *input = &job->input.page;
+    struct slot *slot = job->slot;
+
+    input->level = QRES_LEVEL_QUICK;
+    if (qres_page_encode(input, job->bench->work, job->bench->trial, limit,
+                         &job->summary) != QRES_OK) {
+        return 0;
+    }
+    memcpy(slot->memory, job->bench->trial, job->summary.size);
+    slot->size = job->summary.size;
+    qres_encoder_check_slot(job->encoder, stream, slot, input, job->bench);
+    return 1;
+}
+
+static int put_pipeline_page(struct page_job *job) {
+    const struct qres_page_input *input = &job->input.page;
+    struct qres_writer page;
+
+    qres_writer_init(&page, job->bench->trial,
+                     input->count *
+                         qres_type_width((enum qres_type)input->column->type));
+    return memcmp(input->cells, input->cells + 1,
+                  (input->count - 1) * sizeof *input->cells) != 0 &&
+           qres_pipeline_encode(&job->input, job->encoder->effort,
+                                &job->bench->order, &page) == QRES_OK &&
+           adopt_page(job, &page);
+}
+
+static void put_rivals(struct page_job *job, struct stream_column *stream) {
+    const struct qres_page_input *input = &job->input.page;
+    const struct qres_quick quick = {job->bench->work, input->count,
+                                     input->column->type, 0};
+    const struct slot *slot = job->slot;
+
+    if (qres_quick_may_fit(&quick, input->cells, slot->size)) {
+        (void)put_quick_page(job, stream, slot->size - 1);
+    }
+    if (!stream->is_searched_in_vain && slot->size >= SEARCH_SIZE_MIN &&
+        input->count >= QRES_TRANSFORM_ROWS_MIN &&
+        8 * slot->size > job->encoder->effort->search_bits * input->count) {
+        stream->is_searched_in_vain = !search_tree(job);
+    }
+}
+
+/* Task: the page of one column. */
+static void put_page(void *context, uint32_t index, uint32_t worker) {
+    const struct qres_encoder *encoder = ((struct row_group *)context)->encoder;
+    const struct gathered *group = ((struct row_group *)context)->group;
+    struct stream_column *stream = &encoder->streams[index];
+    struct workbench *bench = &encoder->benches[worker];
+    struct page_job *job = bench->page_trial;
+
+    if (stream->column.type == QRES_TYPE_BYTES) {
+        return;
+    }
+    job->encoder = encoder;
+    job->bench = bench;
+    job->slot = &group->slots[index];
+    qres_encoder_page_input(encoder, group, index, &job->input.page);
+    qres_encoder_transform_input(encoder, group, index, bench, &job->input);
+    job->input.page.links.signal = NULL;
+    if (group->row_count <=
+            QRES_TRANSFORM_ROWS_MAX(encoder->schema.column_count) &&
+        put_pipeline_page(job)) {
+        put_rivals(job, stream);
+    } else if (!put_quick_page(job, stream, encoder->page_max)) {
+        job->slot->error = QRES_E_ARG;
+    }
+    qres_encoder_finish_slot(encoder, group, index);
+}
+
+/* Returns the Q8 bytes per row of all pages but those of type bytes. */
+static uint64_t put_pages(struct qres_encoder *encoder,
+                          const struct gathered *group) {
+    struct row_group task = {encoder, group};
+    uint64_t size = 0;
+
+    for (uint32_t i = 0; i < crew_size(&encoder->crew); i++) {
+        encoder->benches[i].order.key = 0;
+    }
+    crew_run(&encoder->crew, put_page, &task, encoder->schema.column_count);
+    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+        if (encoder->streams[i].column.type != QRES_TYPE_BYTES) {
+            size += group->slots[i].size;
+        }
+    }
+    return 256 * size / group->row_count;
+}
+
+/* ---- relations ----------------------------------------------------------- */
+
+static uint32_t hash_relations(const struct qres_encoder *encoder) {
+    uint32_t hash = 0;
+
+    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+        const struct qres_column *column = &encoder->streams[i].column;
+
+        hash = qres_crc32c(hash, &column->reference_count, 1);
+        for (unsigned r = 0; r < column->reference_count; r++) {
+            uint8_t bytes[2];
+
+            qres_store16(bytes, column->references[r]);
+            hash = qres_crc32c(hash, bytes, sizeof bytes);
+        }
+    }
+    return hash;
+}
+
+/* Finds the references of all columns. Returns 1 if they have changed. */
+static int relate_columns(struct qres_encoder *encoder,
+                          const struct gathered *group) {
+    uint32_t before = hash_relations(encoder);
+
+    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+        encoder->streams[i].column.reference_count = 0;
+        encoder->streams[i].is_searched_in_vain = 0;
+    }
+    qres_encoder_gather(encoder);
+    qres_encoder_relate(encoder, group);
+    for (uint32_t i = 0; i < encoder->schema.column_count; i++) {
+        encoder->streams[i].column = encoder->schema.columns[i];
+    }
+    encoder->linked = 1;
+    encoder->related_rows = group->row_count;
+    if (hash_relations(encoder) == before) {
+        return 0;
+    }
+    encoder->schema_due = 1;
+    return 1;
+}
+
+void qres_encoder_code_pipeline(struct qres_encoder *encoder,
+                                const struct gathered *group) {
+    int is_new = !encoder->no_cross &&
+                 (!encoder->linked ||
+                  group->row_count / ROWS_FACTOR > encoder->related_rows);
+    uint64_t limit = encoder->row_bytes_q8;
+    uint64_t row_bytes;
+
+    if (is_new) {
+        (void)relate_columns(encoder, group);
+    }
+    qres_encoder_gather(encoder);
+    row_bytes = put_pages(encoder, group);
+    /* A short last row group costs more per row, and says nothing. */
+    if (!is_new && (encoder->no_cross ||
+                    group->row_count < encoder->related_rows / ROWS_FACTOR)) {
+        return;
+    }
+    /* Rows that cost more than the cheapest since then may have other relations. */
+    if (!is_new && row_bytes > limit + limit / GROWTH_SHARE) {
+        is_new = 1;
+        if (relate_columns(encoder, group)) {
+            row_bytes = put_pages(encoder, group);
+        }
+    }
+    encoder->row_bytes_q8 = is_new || row_bytes < limit ? row_bytes : limit;
+}
