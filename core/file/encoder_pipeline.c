@@ -4,8 +4,9 @@
  * Module: file. Spec: spec/pipeline.md 5 (informative).
  *
  * Every column gets a pipeline page. A quick page is its rival, and so is a
- * searched tree if the column costs more bits than the level's threshold. Pages
- * read only the cells of other columns, so they are encoded in any order.
+ * searched tree if a change of the column costs more bits than the level's
+ * threshold. Pages read only the cells of other columns, so they are encoded in
+ * any order.
  */
 #include "encoder.h"
 
@@ -17,6 +18,9 @@
 #define ROWS_FACTOR     4   /* between row groups that share their relations */
 #define GROWTH_SHARE    4   /* by which a row's bytes may then rise */
 #define SEARCH_SIZE_MIN 512 /* bytes: a smaller page is not worth a search */
+#define QUICK_SHARE     16  /* that a quick page must be estimated to save */
+#define FLOAT_BITS_MIN  19  /* per change, of floats that may have segments */
+#define WINDOW_ROWS     512 /* that show whether they do */
 #define SEARCH_SHARE    32  /* that a search must save to be repeated */
 
 struct row_group {
@@ -29,6 +33,7 @@ struct page_job {
     struct qres_transform_input input;
     struct qres_page_output output;
     struct qres_page_summary summary;
+    struct qres_column column; /* of an ordinary page */
     const struct qres_encoder *encoder;
     struct workbench *bench;
     struct slot *slot;
@@ -119,19 +124,97 @@ static int put_pipeline_page(struct page_job *job) {
            adopt_page(job, &page);
 }
 
+/* Returns the size of an ordinary page of some rows, which is in bench->trial.
+ * It has its own transform, and no references. */
+static size_t try_ordinary_page(struct page_job *job, size_t first,
+                                size_t count) {
+    const struct qres_page_input *whole = &job->input.page;
+    const struct qres_page_input input = {.column = &job->column,
+                                          .cells = whole->cells + first,
+                                          .count = count,
+                                          .level = QRES_LEVEL_ARCHIVE,
+                                          .is_brief = 1};
+
+    job->column = *whole->column;
+    job->column.reference_count = 0;
+    qres_front_detect((enum qres_type)job->column.type, input.cells, count,
+                      &job->column.front, job->bench->spare, job->bench->work);
+    job->column.front.alphabet = NULL;
+    job->column.front.alphabet_count = 0;
+    return qres_page_encode_with(&input, job->encoder->effort, job->bench->work,
+                                 job->bench->trial, job->encoder->page_max,
+                                 &job->summary) == QRES_OK
+               ? job->summary.size
+               : SIZE_MAX;
+}
+
+/*
+ * Only ordinary pages follow a computed curve, or series that were normalised
+ * one by one. They are slow, so a window must first save a quarter.
+ */
+static void put_float_page(struct page_job *job, struct stream_column *stream) {
+    struct qres_page_input *input = &job->input.page;
+    struct slot *slot = job->slot;
+    size_t count = input->count;
+    size_t size;
+
+    if (try_ordinary_page(job, (count - WINDOW_ROWS) / 2, WINDOW_ROWS) >
+        slot->size * 3 / 4 * WINDOW_ROWS / count) {
+        return;
+    }
+    size = try_ordinary_page(job, 0, count);
+    if (size > slot->size - slot->size / 8) {
+        return;
+    }
+    memcpy(slot->memory, job->bench->trial, size);
+    slot->size = size;
+    slot->changed = 1;
+    stream->column = job->column;
+    memset(&job->encoder->plans[stream - job->encoder->streams], 0,
+           sizeof job->input.plan);
+    qres_encoder_check_slot(job->encoder, stream, slot, input, job->bench);
+}
+
+/* Whether the pipeline found some order in floats, but no small integers. */
+static int has_costly_floats(const struct page_job *job,
+                             const struct stream_column *stream,
+                             size_t changes) {
+    enum {
+        INTEGERS = 1 << QRES_TRANSFORM_DECIMAL | 1 << QRES_TRANSFORM_GRID |
+                   1 << QRES_TRANSFORM_DICTIONARY | 1 << QRES_TRANSFORM_FORMULA
+    };
+    enum qres_type type = (enum qres_type)stream->column.type;
+    const struct slot *slot = job->slot;
+    size_t count = job->input.page.count;
+
+    if (type < QRES_TYPE_F32 || stream->given || count < WINDOW_ROWS ||
+        slot->size > count * qres_type_width(type) * 3 / 4) {
+        return 0;
+    }
+    return 8 * slot->size > FLOAT_BITS_MIN * changes ||
+           (qres_transform_steps(slot->memory, slot->size) & INTEGERS) == 0;
+}
+
 static void put_rivals(struct page_job *job, struct stream_column *stream) {
     const struct qres_page_input *input = &job->input.page;
     const struct qres_quick quick = {job->bench->work, input->count,
                                      input->column->type, 0};
     const struct slot *slot = job->slot;
+    size_t changes = qres_pipeline_changes(input->cells, input->count);
+    int is_large = slot->size >= SEARCH_SIZE_MIN;
+    int has_floats = is_large && has_costly_floats(job, stream, changes);
 
-    if (qres_quick_may_fit(&quick, input->cells, slot->size)) {
+    if (qres_quick_may_fit(&quick, input->cells,
+                           slot->size - slot->size / QUICK_SHARE)) {
         (void)put_quick_page(job, stream, slot->size - 1);
     }
-    if (!stream->is_searched_in_vain && slot->size >= SEARCH_SIZE_MIN &&
+    if (is_large && !stream->is_searched_in_vain &&
         input->count >= QRES_TRANSFORM_ROWS_MIN &&
-        8 * slot->size > job->encoder->effort->search_bits * input->count) {
+        8 * slot->size > job->encoder->effort->search_bits * changes) {
         stream->is_searched_in_vain = !search_tree(job);
+    }
+    if (has_floats) {
+        put_float_page(job, stream);
     }
 }
 

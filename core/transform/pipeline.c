@@ -9,80 +9,92 @@
 #include "pipeline.h"
 
 #include "tokens.h"
+#include "value_scans.h"
 
 #include <string.h>
 
+#define SAMPLES_SIZE    32768 /* bytes that a stage needs beside its split */
+#define STEP_BITS       96 /* about, of the headers of a step and its children */
 #define STAGE_COUNT_MIN 16 /* values: fewer do not pay for a step's header */
 
+/* In the order in which they apply. */
 enum {
-    KEY,
     NULLS,
     CLOCK,
-    EXACT_FORMULA,
     PERIOD,
     RUNS,
     DECIMAL,
+    EXACT_FORMULA,
     DIVISOR,
-    HELD,
     DICTIONARY,
+    HELD,
     REMAINDERS,
     NARROW,
     GRID,
     NEAR_DECIMAL,
     FORMULA,
     COLUMNS,
-    WRAP,
     MATCHES,
+    WRAP,
     PREDICT,
     USUAL,
-    EQUAL_STEPS,
+    EQUAL_RESIDUALS,
     PEAKS,
     STAGE_COUNT
 };
 
-#define ONLY(stage) ((uint32_t)1 << (stage))
-#define FROM(stage) (ONLY(STAGE_COUNT) - ONLY(stage))
+#define ONLY(stage)  ((uint32_t)1 << (stage))
+#define BELOW(stage) (ONLY(stage) - 1)
+#define FROM(stage)  (ONLY(STAGE_COUNT) - ONLY(stage))
+
+/* The stages that find the integers behind numbers. */
+#define NUMBERS (FROM(REMAINDERS) & BELOW(FORMULA))
 
 /* The stages for lengths and positions, corrections, and sorted entries. */
-#define LISTS   (ONLY(RUNS) | FROM(MATCHES))
-#define RESTS   (ONLY(RUNS) | FROM(PREDICT))
+#define LISTS (ONLY(RUNS) | ONLY(MATCHES) | FROM(PREDICT))
+#define RESTS (ONLY(RUNS) | FROM(PREDICT))
 #define ENTRIES                                                                \
-    (ONLY(NEAR_DECIMAL) | ONLY(DECIMAL) | ONLY(DIVISOR) | ONLY(NARROW) | ONLY(GRID) | FROM(PREDICT))
+    (ONLY(DECIMAL) | ONLY(DIVISOR) | (NUMBERS & ~ONLY(REMAINDERS)) |           \
+     FROM(PREDICT))
 
+/* One child of a step continues with the later stages. */
 struct stage {
     pipeline_stage *apply;
-    uint32_t side_stages; /* of the other children */
-    uint8_t kind;         /* enum qres_transform */
-    uint8_t main_child;   /* which continues */
-    uint8_t next;         /* its first stage; 0: the following one */
+    uint32_t skipped;     /* the stages that it leaves out */
+    uint32_t side_stages; /* those of the other children */
+    uint8_t main_child;
+    uint8_t kind; /* enum qres_transform */
 };
 
-#define STAGE(name, kind, main_child, side_stages, next)                       \
-    { qres_stage_##name, side_stages, QRES_TRANSFORM_##kind, main_child, next }
+#define STAGE(name, kind, main_child, skipped, side_stages)                    \
+    {                                                                          \
+        qres_stage_##name, skipped, side_stages, main_child,                   \
+            QRES_TRANSFORM_##kind                                              \
+    }
 
 static const struct stage stages[STAGE_COUNT] = {
-    [KEY] = STAGE(key, KEY, 0, 0, 0),
-    [NULLS] = STAGE(nulls, SPARSE, 2, LISTS, 0),
-    [CLOCK] = STAGE(clock, DELTA, 0, 0, USUAL),
-    [EXACT_FORMULA] = STAGE(exact_formula, FORMULA, 0, 0, PREDICT),
+    [NULLS] = STAGE(nulls, SPARSE, 2, 0, LISTS),
+    [CLOCK] = STAGE(clock, DELTA, 0, BELOW(USUAL), 0),
     [PERIOD] = STAGE(period, PERIOD, 0, 0, 0),
-    [RUNS] = STAGE(runs, RUNS, 1, LISTS, 0),
-    [DECIMAL] = STAGE(decimal, DECIMAL, 0, RESTS, 0),
-    [DIVISOR] = STAGE(divisor, DIVIDE, 0, RESTS, 0),
-    [HELD] = STAGE(held, RUNS, 1, LISTS, 0),
-    [DICTIONARY] = STAGE(dictionary, DICTIONARY, 1, ENTRIES, COLUMNS),
-    [REMAINDERS] = STAGE(remainders, DIVIDE, 0, RESTS, 0),
-    [NARROW] = STAGE(narrow, GRID, 0, RESTS, 0),
-    [GRID] = STAGE(grid, GRID, 0, RESTS, 0),
-    [NEAR_DECIMAL] = STAGE(near_decimal, DECIMAL, 0, RESTS, 0),
-    [FORMULA] = STAGE(formula, FORMULA, 0, 0, WRAP),
+    [RUNS] = STAGE(runs, RUNS, 1, ONLY(HELD), LISTS),
+    [DECIMAL] = STAGE(decimal, DECIMAL, 0, 0, RESTS),
+    [EXACT_FORMULA] = STAGE(exact_formula, FORMULA, 0, BELOW(PREDICT), 0),
+    [DIVISOR] = STAGE(divisor, DIVIDE, 0, 0, RESTS),
+    [DICTIONARY] =
+        STAGE(dictionary, DICTIONARY, 1, NUMBERS | ONLY(FORMULA), ENTRIES),
+    [HELD] = STAGE(held, RUNS, 1, 0, LISTS),
+    [REMAINDERS] = STAGE(remainders, DIVIDE, 0, 0, RESTS),
+    [NARROW] = STAGE(narrow, GRID, 0, 0, RESTS),
+    [GRID] = STAGE(grid, GRID, 0, 0, RESTS),
+    [NEAR_DECIMAL] = STAGE(near_decimal, DECIMAL, 0, 0, RESTS),
+    [FORMULA] = STAGE(formula, FORMULA, 0, ONLY(COLUMNS), 0),
     [COLUMNS] = STAGE(columns, FORMULA, 0, 0, 0),
+    [MATCHES] = STAGE(matches, MATCHES, 3, ONLY(WRAP), FROM(PREDICT)),
     [WRAP] = STAGE(wrap, WRAP, 0, 0, 0),
-    [MATCHES] = STAGE(matches, MATCHES, 3, FROM(PREDICT), 0),
     [PREDICT] = STAGE(predict, DELTA, 0, 0, 0),
-    [USUAL] = STAGE(usual, SPARSE, 2, LISTS, 0),
-    [EQUAL_STEPS] = STAGE(held, RUNS, 1, LISTS, 0),
-    [PEAKS] = STAGE(peaks, DICTIONARY, 1, ENTRIES, 0)};
+    [USUAL] = STAGE(usual, SPARSE, 2, 0, LISTS),
+    [EQUAL_RESIDUALS] = STAGE(held, RUNS, 1, 0, LISTS),
+    [PEAKS] = STAGE(peaks, DICTIONARY, 1, 0, ENTRIES)};
 
 struct pipeline {
     struct step_search *search;
@@ -100,7 +112,7 @@ uint32_t qres_passage_bits(struct passage *passage) {
 }
 
 int qres_passage_try(struct passage *passage, transform_split *split,
-                     unsigned share) {
+                     unsigned share_q8) {
     struct step_search *search = passage->search;
     struct candidate *candidate = &passage->candidate;
     const struct sequence *sample = candidate->sample;
@@ -113,8 +125,8 @@ int qres_passage_try(struct passage *passage, transform_split *split,
         bits +=
             qres_estimate_bits(search->frame.scratch, &candidate->children[i]);
     }
-    if (bits * passage->sequence.count / sample->count + 96 >
-        (share != 0 ? before - before / share : before / 8)) {
+    if (bits * passage->sequence.count / sample->count + STEP_BITS >
+        (uint64_t)before * share_q8 / 256) {
         return 0;
     }
     if (sample != &passage->sequence) {
@@ -131,6 +143,15 @@ struct sequence *qres_passage_reuse(struct passage *passage) {
 
     *child = passage->sequence;
     return child;
+}
+
+struct sequence *qres_passage_list(struct passage *passage, size_t count) {
+    static const struct operands none;
+    struct sequence *list = qres_child_add(passage->search, &passage->candidate,
+                                           &passage->sequence, count, 0);
+
+    list->operands = &none;
+    return list;
 }
 
 static void put_leaf(struct pipeline *pipeline, struct passage *passage) {
@@ -153,13 +174,13 @@ static uint32_t possible_stages(const struct pipeline *pipeline,
         sequence->depth == STEP_DEPTH_MAX ||
         pipeline->step_count + 4 > STEP_COUNT_MAX ||
         !scratch_has(pipeline->search->frame.scratch,
-                     TRANSFORM_SCRATCH_SIZE(sequence->count) + 32768) ||
-        memcmp(sequence->values, sequence->values + 1,
-               (sequence->count - 1) * sizeof *sequence->values) == 0) {
+                     TRANSFORM_SCRATCH_SIZE(sequence->count) + SAMPLES_SIZE) ||
+        (memcmp(sequence->values, sequence->values + 1,
+                (sequence->count - 1) * sizeof *sequence->values) == 0)) {
         return 0;
     }
     /* The last level is kept for the prediction, which saves most. */
-    return (sequence->depth + 1 == STEP_DEPTH_MAX ? FROM(PREDICT) : FROM(0)) & ~(uint32_t)0;
+    return sequence->depth + 1 == STEP_DEPTH_MAX ? FROM(PREDICT) : FROM(0);
 }
 
 /* Returns the first of some stages that applies, or STAGE_COUNT. */
@@ -209,18 +230,54 @@ static void put_sequence(struct pipeline *pipeline,
         put_leaf(pipeline, passage);
     } else {
         const struct stage *stage = &stages[found];
-        unsigned next = stage->next != 0 ? stage->next : found + 1;
+        uint32_t rest = wanted & FROM(found + 1) & ~stage->skipped;
 
         qres_step_put(&candidate->step, PIPELINE_KIND_BITS, pipeline->out);
         pipeline->operands |= candidate->operands;
         pipeline->step_count += candidate->child_count;
         for (unsigned i = 0; i < candidate->child_count; i++) {
             put_sequence(pipeline, &candidate->children[i],
-                         i == stage->main_child ? wanted & FROM(next) & ~(found == KEY ? ONLY(PERIOD) : 0)
-                                                : stage->side_stages);
+                         i == stage->main_child ? rest : stage->side_stages);
         }
     }
     *scratch = saved;
+}
+
+/* Loads the cells in the order of the row group's key. */
+static void put_ordered(struct pipeline *pipeline) {
+    const struct qres_transform_input *input = pipeline->search->input;
+    struct page_frame *frame = &pipeline->search->frame;
+    struct tree_step *step =
+        SCRATCH_ARRAY(&frame->scratch, struct tree_step, 1);
+    struct sequence sorted = frame->root;
+    const int64_t *cells = input->page.cells;
+
+    *step = (struct tree_step){{1, input->plan.keys[0]}, QRES_TRANSFORM_KEY};
+    qres_step_put(step, PIPELINE_KIND_BITS, pipeline->out);
+    pipeline->operands = 1u << (input->plan.keys[0] - 1);
+    pipeline->step_count++;
+    sorted.depth = 1;
+    sorted.rows = qres_frame_order(frame, &sorted, step)->rows;
+    for (size_t i = 0, count = sorted.count; i < count; i++) {
+        sorted.values[i] = cells[sorted.rows[i]];
+    }
+    qres_sequence_from_cells(&sorted);
+    put_sequence(pipeline, &sorted, FROM(0) & ~ONLY(PERIOD));
+}
+
+size_t qres_pipeline_changes(const int64_t *cells, size_t count) {
+    enum { PROBES = 256 };
+    size_t changes = 0;
+
+    if (count <= 8 * PROBES) {
+        return qres_scan_leaps(cells, count, 0);
+    }
+    for (size_t i = 0; i < PROBES; i++) {
+        const int64_t *at = cells + spread_index(i, count - 1);
+
+        changes += at[0] != at[1];
+    }
+    return changes * count / PROBES;
 }
 
 int qres_pipeline_encode(const struct qres_transform_input *input,
@@ -235,11 +292,14 @@ int qres_pipeline_encode(const struct qres_transform_input *input,
         return QRES_E_ARG;
     }
     search->frame.order = order;
-    memcpy(root->values, input->page.cells, root->count * sizeof *root->values);
-    qres_sequence_from_cells(root);
     qres_writer_u8(out, QRES_METHOD_PIPELINE);
     qres_writer_u8(out, 0);
-    put_sequence(&pipeline, root, FROM(0));
+    if (input->plan.keys[0] != 0) {
+        put_ordered(&pipeline);
+    } else {
+        qres_sequence_load(root, input->page.cells);
+        put_sequence(&pipeline, root, FROM(0));
+    }
     if (out->error == QRES_OK) {
         unsigned level = input->page.level == QRES_LEVEL_ARCHIVE ? 3 : 0;
 

@@ -11,9 +11,12 @@
 
 #include <string.h>
 
-#define PROBES_MAX  512
-#define TERMS_MAX   FILTER_TAPS
-#define SCALED_BITS 22 /* of a usual difference in the normal equations */
+#define PROBES_MAX    512
+#define FIT_COUNT_MIN 128  /* values: fewer do not pay for weights */
+#define SMOOTH_WEIGHT 1500 /* of the last difference, in a smooth sequence */
+#define WEIGHT_PRICE  24   /* bits */
+#define TERMS_MAX     FILTER_TAPS
+#define SCALED_BITS   22 /* of a usual difference in the normal equations */
 
 /* Differences at some probes, which are to predict those of the last term. */
 struct regression {
@@ -26,6 +29,7 @@ struct regression {
 
 /* ---- least squares ------------------------------------------------------- */
 
+/* The power of two nearest to the geometric mean of some magnitudes. */
 static uint64_t usual_size(const int64_t *values, size_t count) {
     uint32_t lengths = 0;
 
@@ -48,7 +52,9 @@ static void sum_products(struct regression *fit) {
         int64_t factor;
 
         for (size_t j = 0; j <= last; j++) {
-            size += qres_abs64(fit->terms[j][i]) / 2;
+            uint64_t term = qres_abs64(fit->terms[j][i]);
+
+            size += term < (uint64_t)1 << 50 ? term / 2 : (uint64_t)1 << 50;
         }
         if (size >> 44 != 0) {
             continue;
@@ -65,8 +71,8 @@ static void sum_products(struct regression *fit) {
     }
     for (size_t j = 0; j < last; j++) {
         for (size_t k = 0; k <= last; k++) {
-            fit->normal[j][k] =
-                soft_make((k < j ? sums[k][j] : sums[j][k]) + (j == k) * 4096, 0);
+            fit->normal[j][k] = soft_make(
+                (k < j ? sums[k][j] : sums[j][k]) + (j == k) * 4096, 0);
         }
     }
 }
@@ -77,7 +83,8 @@ static void solve_weights(struct regression *fit) {
 
     sum_products(fit);
     for (size_t j = 0; j < last; j++) {
-        soft_float inverse = qres_soft_divide(soft_make(1, 0), fit->normal[j][j]);
+        soft_float inverse =
+            qres_soft_divide(soft_make(1, 0), fit->normal[j][j]);
 
         for (size_t k = j; k <= last; k++) {
             fit->normal[j][k] = soft_multiply(fit->normal[j][k], inverse);
@@ -86,8 +93,9 @@ static void solve_weights(struct regression *fit) {
             soft_float factor = fit->normal[row][j];
 
             for (size_t k = j; row != j && k <= last; k++) {
-                fit->normal[row][k] = soft_subtract(
-                    fit->normal[row][k], soft_multiply(fit->normal[j][k], factor));
+                fit->normal[row][k] =
+                    soft_subtract(fit->normal[row][k],
+                                  soft_multiply(fit->normal[j][k], factor));
             }
         }
     }
@@ -98,8 +106,9 @@ static struct regression *begin_regression(struct passage *passage,
     struct regression *fit =
         SCRATCH_ARRAY(&passage->search->frame.scratch, struct regression, 1);
     size_t count = passage->sequence.count - FILTER_TAPS - 1;
-    size_t most = count < 8192 ? PROBES_MAX / 2 : PROBES_MAX;
+    size_t most = count < 32768 ? PROBES_MAX / 2 : PROBES_MAX;
 
+    most = count < 4096 ? most / 2 : most;
     fit->term_count = term_count;
     fit->count = count < most ? count : most;
     return fit;
@@ -160,7 +169,8 @@ static int32_t load_operand(const struct passage *passage,
         mantissas[i] =
             exponents[i] > exponent
                 ? INT64_MAX
-                : soft_align((soft_float){mantissas[i], exponents[i]}, exponent);
+                : soft_align((soft_float){mantissas[i], exponents[i]},
+                             exponent);
     }
     return exponent;
 }
@@ -173,13 +183,14 @@ int qres_stage_columns(struct passage *passage) {
     struct regression *fit;
     struct formula *formula;
 
-    if (count == 0 || sequence->count < 128 ||
+    if (count == 0 || sequence->count < FIT_COUNT_MIN ||
         !has_column_operands(passage->search, sequence)) {
         return 0;
     }
     if (sequence->format != NUMBER_INTEGER) {
-        return qres_detect_sum(passage->search, sequence, &passage->candidate) &&
-               qres_passage_try(passage, qres_split_formula, 8);
+        return qres_detect_sum(passage->search, sequence,
+                               &passage->candidate) &&
+               qres_passage_try(passage, qres_split_formula, LEAVES_FORMULA);
     }
     fit = begin_regression(passage, count < TERMS_MAX ? count : TERMS_MAX);
     formula = SCRATCH_ARRAY(&passage->search->frame.scratch, struct formula, 1);
@@ -200,16 +211,18 @@ int qres_stage_columns(struct passage *passage) {
         int32_t exponent = weight.exponent + dropped - EXTRA_BITS -
                            formula->coefficients[j].exponent;
 
+        /* A column with a weight below 1/16 is not worth decoding. */
         if (weight.exponent + SOFT_BITS > -4) {
             formula->coefficients[formula->term_count] = soft_make(
                 soft_round((soft_float){weight.mantissa, -dropped}), exponent);
-            formula->terms[formula->term_count++] = TERM(FACTOR(j + 1, FACTOR_VALUE), 0);
+            formula->terms[formula->term_count++] =
+                TERM(FACTOR(j + 1, FACTOR_VALUE), 0);
         }
     }
     passage->candidate.operands =
         qres_formula_store(formula, &passage->candidate.step);
     return passage->candidate.operands != 0 &&
-           qres_passage_try(passage, qres_split_formula, 32);
+           qres_passage_try(passage, qres_split_formula, LEAVES_MOST);
 }
 
 /* ---- earlier values ------------------------------------------------------ */
@@ -229,17 +242,18 @@ static void split_differences(struct passage *passage) {
 
 /* Most steps of a clock or a counter are equal, and need no further stage. */
 int qres_stage_clock(struct passage *passage) {
+    enum { PROBES = 64, MISSES_END = 8 };
     const struct sequence *sample = passage->candidate.sample;
     const int64_t *values = sample->values;
     size_t equal = 0;
 
-    for (size_t i = 0; i < 64 && equal + 8 > i; i++) {
+    for (size_t i = 0; i < PROBES && i - equal < MISSES_END; i++) {
         const int64_t *at = values + spread_index(i + 1, sample->count - 2);
         int64_t step = qres_sub64_wrap(at[1], at[0]);
 
         equal += step != 0 && step == qres_sub64_wrap(at[2], at[1]);
     }
-    if (equal <= 56) {
+    if (equal <= PROBES - MISSES_END) {
         return 0;
     }
     split_differences(passage);
@@ -286,13 +300,68 @@ static uint32_t weigh_filter(const struct passage *passage,
     return weigh_probes(passage, fit, fit->residuals);
 }
 
-int qres_stage_predict(struct passage *passage) {
-    struct regression *fit = begin_regression(passage, FILTER_TAPS);
+/*
+ * Interpolated and computed values need the exact weights of a line, a parabola
+ * or a cubic. Replaces `weights` if one beats their bits, and returns the least.
+ */
+static uint32_t try_polynomials(const struct passage *passage,
+                                struct regression *fit, uint32_t least,
+                                uint32_t of_steps, int64_t *weights) {
+    enum { ONE = 1 << FILTER_BITS };
+    static const int64_t polynomials[FILTER_TAPS][FILTER_TAPS] = {
+        {ONE}, {2 * ONE, -ONE}, {3 * ONE, -3 * ONE, ONE}};
+    uint32_t before = of_steps;
+
+    for (unsigned i = 0; i < FILTER_TAPS; i++) {
+        uint32_t bits =
+            weigh_filter(passage, fit, polynomials[i]) + WEIGHT_PRICE * (i + 1);
+
+        if (bits < least) {
+            least = bits;
+            memcpy(weights, polynomials[i], sizeof polynomials[i]);
+        }
+        if (bits + 2 * passage->sequence.count > before) {
+            break;
+        }
+        before = bits;
+    }
+    return least;
+}
+
+/* A filter is slower than differences, so it must save 1/16 bit per value
+ * against the `least` bits without it. Quiet values gain more from contexts. */
+static int try_filter(struct passage *passage, struct regression *fit,
+                      uint32_t of_steps, uint32_t least) {
     size_t count = passage->sequence.count;
     int64_t weights[FILTER_TAPS];
+    uint32_t bits;
+
+    if (count < FIT_COUNT_MIN || least <= count * 3 / 2) {
+        return 0;
+    }
+    solve_weights(fit);
+    for (size_t j = 0; j < FILTER_TAPS; j++) {
+        soft_float weight = fit->normal[j][FILTER_TAPS];
+
+        weight.exponent += FILTER_BITS;
+        weights[j] = soft_round(weight);
+    }
+    bits = weigh_filter(passage, fit, weights) + WEIGHT_PRICE * FILTER_TAPS;
+    if (weights[0] > SMOOTH_WEIGHT) {
+        bits = try_polynomials(passage, fit, bits, of_steps, weights);
+    }
+    if (bits + count / 16 >= least) {
+        return 0;
+    }
+    split_filter(passage, weights);
+    return 1;
+}
+
+/* Chooses between the values, their differences and a filter. */
+int qres_stage_predict(struct passage *passage) {
+    struct regression *fit = begin_regression(passage, FILTER_TAPS);
     uint32_t of_values;
     uint32_t of_steps;
-    uint32_t least;
 
     for (size_t i = 0; i < fit->count; i++) {
         const int64_t *at =
@@ -305,28 +374,11 @@ int qres_stage_predict(struct passage *passage) {
         }
     }
     of_values = weigh_probes(passage, fit, fit->residuals);
-    of_values -= of_values / 256 * 0;
-    of_steps = weigh_probes(passage, fit, fit->terms[FILTER_TAPS]) + 24;
-    least = of_values < of_steps ? of_values : of_steps;
-    if (count >= 128 && least > count * 12 / 8) {
-        solve_weights(fit);
-        for (size_t j = 0; j < FILTER_TAPS; j++) {
-            soft_float weight = fit->normal[j][FILTER_TAPS];
-
-            weight.exponent += FILTER_BITS;
-            weights[j] = soft_round(weight);
-        }
-        {
-            static const int64_t line[FILTER_TAPS] = {1 << FILTER_BITS};
-            uint32_t bits = weigh_filter(passage, fit, weights) + 24 * FILTER_TAPS;
-            uint32_t of_line = 1 && weights[0] > 1500 ? weigh_filter(passage, fit, line) + 48 : UINT32_MAX;
-
-            if (of_line < bits) { bits = of_line; memcpy(weights, line, sizeof line); }
-            if (bits + count * 16 / 256 < least) {
-                split_filter(passage, weights);
-                return 1;
-            }
-        }
+    of_steps =
+        weigh_probes(passage, fit, fit->terms[FILTER_TAPS]) + WEIGHT_PRICE;
+    if (try_filter(passage, fit, of_steps,
+                   of_values < of_steps ? of_values : of_steps)) {
+        return 1;
     }
     if (of_values <= of_steps) {
         return 0;

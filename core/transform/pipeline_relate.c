@@ -4,40 +4,41 @@
  *
  * Module: transform. Spec: spec/pipeline.md 5 (informative).
  *
- * A key, such as the name of a device, pairs each probed row with the last one
+ * A key, such as the name of a device, pairs each probed row with the next one
  * that has the same key. It is useful if those rows are more alike than
  * neighbours are.
  */
 #include "relations.h"
 
+#include "value_scans.h"
+
 #include <string.h>
 
 #define KEY_PROBES     128
 #define LINK_PROBES    512
-#define CANDIDATES_MAX 6
-#define KEYED_SHARE    8  /* of a column's bits that a key must save */
-#define TABLE_SHARE    32 /* likewise of the table's */
-#define NULL_BITS      4  /* between a null and a value */
-#define HASH_BITS      14
+#define CANDIDATES_MAX 12
+#define KEYED_SHARE    8   /* of a column's bits that a key must save */
+#define TABLE_SHARE    32  /* likewise of the table's */
+#define JUDGES_MAX     32  /* about: the columns by which keys are compared */
+#define LINK_COST_MIN  128 /* Q8 bits per row of a column that is compared */
+#define NULL_BITS      4   /* between a null and a value */
 
 /* Rows, each with an earlier one. */
 struct row_pairs {
-    uint16_t rows[2048];
-    uint16_t before[2048];
+    uint16_t rows[LINK_PROBES];
+    uint16_t before[LINK_PROBES];
     size_t count;
 };
 
 struct table_survey {
     const struct qres_transform_table *table;
-    const uint8_t *is_text;
     struct row_pairs neighbours;
     struct row_pairs tried;
     struct row_pairs keyed;
-    int32_t costs[QRES_COLUMNS_MAX]; /* Q8 bits per row */
+    int32_t costs[QRES_COLUMNS_MAX];  /* Q8 bits per row */
     uint8_t floors[QRES_COLUMNS_MAX]; /* low bits that carry no information */
     uint8_t is_keyed[QRES_COLUMNS_MAX];
-    uint16_t last_rows[1 << HASH_BITS]; /* by the hash of a key */
-    int16_t signals[QRES_LINK_COLUMNS][2048];
+    int16_t signals[QRES_LINK_COLUMNS][LINK_PROBES];
 };
 
 static int is_numeric(const struct qres_transform_table *table,
@@ -58,10 +59,11 @@ static void subtract_pairs(const struct qres_transform_table *table,
         int64_t now = cells[pairs->rows[i]];
         int64_t before = cells[pairs->before[i]];
 
-        differences[i] = (now == null) != (before == null)
-                             ? INT64_MIN
-                             : qres_sub64_wrap(number_from_cell(format, now),
-                                               number_from_cell(format, before));
+        differences[i] =
+            (now == null) != (before == null)
+                ? INT64_MIN
+                : qres_sub64_wrap(number_from_cell(format, now),
+                                  number_from_cell(format, before));
     }
 }
 
@@ -98,8 +100,8 @@ static void survey_columns(struct table_survey *survey, int64_t *spare) {
     const struct qres_transform_table *table = survey->table;
     struct row_pairs *pairs = &survey->neighbours;
 
-    pairs->count = table->row_count - 1 < LINK_PROBES ? table->row_count - 1
-                                                      : LINK_PROBES;
+    pairs->count =
+        table->row_count < 4096 ? QRES_TRANSFORM_ROWS_MIN : LINK_PROBES;
     for (size_t i = 0; i < pairs->count; i++) {
         pairs->before[i] = (uint16_t)spread_index(i, table->row_count - 1);
         pairs->rows[i] = pairs->before[i] + 1;
@@ -118,74 +120,76 @@ static void survey_columns(struct table_survey *survey, int64_t *spare) {
 /* ---- the key ------------------------------------------------------------- */
 
 /*
- * Pairs `count` of the neighbours' rows by a key. A row without a partner keeps
- * its neighbour. Returns 0 once too many have none, or have a neighbour.
+ * Pairs `count` probes with the next row that has the same key; those without
+ * one keep their neighbour. Returns 0 if too many end up with their neighbour.
  */
 static int pair_by_key(const struct table_survey *survey, uint32_t key,
                        size_t count, struct row_pairs *pairs) {
     const int64_t *cells = survey->table->cells[key];
-    size_t budget = (size_t)64 * count + 2 * survey->table->row_count;
     size_t misses = 0;
     size_t held = 0;
 
     for (size_t i = 0; i < count; i++) {
-        size_t row = survey->neighbours.rows[i];
-        size_t before = row;
+        size_t next = survey->neighbours.rows[i];
+        size_t rest = survey->table->row_count - next;
+        size_t distance = qres_scan_find(cells + next, rest, cells[next - 1]);
 
-        while (before != 0 && cells[before - 1] != cells[row] && budget != 0) {
-            before--;
-            budget--;
-        }
-        misses += before == 0 || budget == 0;
-        held += before == row;
-        if (count == KEY_PROBES && (misses > 4 + i / 4 || held > 8 + i * 3 / 4)) {
+        misses += distance == rest;
+        held += distance == 0;
+        if (count == KEY_PROBES &&
+            (misses > 2 + i / 3 || held > 8 + i * 3 / 4)) {
             return 0;
         }
-        pairs->rows[i] = (uint16_t)row;
-        pairs->before[i] = (uint16_t)((before == 0 || budget == 0 ? row : before) - 1);
+        pairs->before[i] = (uint16_t)(next - 1);
+        pairs->rows[i] = (uint16_t)(distance < rest ? next + distance : next);
     }
-    pairs->count = count;
     return 1;
 }
 
-/* Queries group by text, so it must not need a slow column. */
+/* The Q8 bits per row that a key saves; 0 if that may be chance. */
 static int32_t gain_of(const struct table_survey *survey, uint32_t column,
                        const struct row_pairs *pairs, int64_t *spare) {
     int32_t cost = survey->costs[column];
-    int32_t gain = cost != 0 ? cost - weigh_pairs(survey, column, pairs, spare) : 0;
+    int32_t gain =
+        cost != 0 ? cost - weigh_pairs(survey, column, pairs, spare) : 0;
 
     return gain > cost / KEYED_SHARE ? gain : 0;
 }
 
-/* Text is most likely to name a device, and floats are least likely. */
-static unsigned rank_as_key(const struct table_survey *survey, uint32_t column) {
-    const struct qres_column *of = &survey->table->columns[column];
-
-    if (survey->is_text != NULL && survey->is_text[column]) {
-        return 0;
-    }
-    return of->type < QRES_TYPE_F32 && of->scale == 0 ? 1 : 2;
+/* Text and integers name devices. A measurement is a key only by chance, or
+ * because nulls have turned integers into floats. */
+static int is_measurement(const struct qres_column *column) {
+    return column->type >= QRES_TYPE_F32 || column->scale != 0;
 }
 
-static uint32_t find_key(struct table_survey *survey, int64_t *spare) {
+_Static_assert(sizeof(struct table_survey) + QRES_LINK_WORK_SIZE <=
+                   QRES_DIRECT_WORK_SIZE / 2,
+               "work size");
+
+/* Returns the column of the best key among the measurements or among the
+ * others, or the number of columns. */
+static uint32_t find_key(struct table_survey *survey, int of_measurements,
+                         int64_t *spare) {
     uint32_t count = survey->table->column_count;
-    unsigned candidates = 0;
+    unsigned candidates = of_measurements ? 2 : CANDIDATES_MAX;
+    uint32_t stride = count / JUDGES_MAX | 1;
     uint32_t best = count;
     int32_t most = 0;
 
-    for (uint32_t i = 0; i < count; i++) {
-        most += survey->costs[i] / TABLE_SHARE;
+    for (uint32_t i = 0; i < count; i += stride) {
+        most += survey->costs[i];
     }
-    for (uint32_t i = 0; i < 3 * count && candidates < CANDIDATES_MAX; i++) {
-        uint32_t key = i % count;
+    most /= of_measurements ? 4 : TABLE_SHARE;
+    for (uint32_t key = 0; key < count && candidates != 0; key++) {
         int32_t gain = 0;
 
-        if (survey->costs[key] == 0 || rank_as_key(survey, key) != i / count ||
+        if (survey->costs[key] == 0 ||
+            is_measurement(&survey->table->columns[key]) != of_measurements ||
             !pair_by_key(survey, key, KEY_PROBES, &survey->tried)) {
             continue;
         }
-        candidates++;
-        for (uint32_t j = 0; j < count; j++) {
+        candidates--;
+        for (uint32_t j = 0; j < count; j += stride) {
             gain += j != key ? gain_of(survey, j, &survey->tried, spare) : 0;
         }
         if (gain > most) {
@@ -205,6 +209,8 @@ static void adopt_key(struct table_survey *survey, uint32_t key,
         survey->is_keyed[i] = gain != 0;
         survey->costs[i] -= gain;
     }
+    /* So it gets no references, which would lengthen the chains of all. */
+    survey->costs[key] = 0;
 }
 
 /* ---- linear predictors --------------------------------------------------- */
@@ -216,7 +222,7 @@ static void make_signal(const struct table_survey *survey, uint32_t column,
     int32_t length = survey->floors[column] + survey->costs[column] / 256;
     unsigned shift = length > 10 ? (unsigned)length - 10 : 0;
 
-    if (survey->costs[column] < 128) {
+    if (survey->costs[column] < LINK_COST_MIN) {
         memset(signal, 0, count * sizeof *signal);
         return;
     }
@@ -225,7 +231,9 @@ static void make_signal(const struct table_survey *survey, uint32_t column,
                                             : &survey->neighbours,
                    count, spare);
     for (size_t i = 0; i < count; i++) {
-        int64_t scaled = spare[i] == INT64_MIN ? 0 : qres_asr64(spare[i], shift < 63 ? shift : 63);
+        int64_t scaled = spare[i] == INT64_MIN
+                             ? 0
+                             : qres_asr64(spare[i], shift < 63 ? shift : 63);
 
         scaled = scaled < -4096 ? -4096 : scaled;
         signal[i] = (int16_t)(scaled > 4096 ? 4096 : scaled);
@@ -265,9 +273,9 @@ void qres_pipeline_relate(const struct qres_transform_table *table,
     uint32_t found;
 
     survey->table = table;
-    survey->is_text = is_text;
     survey_columns(survey, spare);
-    found = find_key(survey, spare);
+    found = find_key(survey, 0, spare);
+    found = found != table->column_count ? found : find_key(survey, 1, spare);
     if (found != table->column_count) {
         adopt_key(survey, found, spare);
         key.column = (uint16_t)found;

@@ -37,6 +37,8 @@ struct formula_search {
     int32_t logs[PROBE_ROWS]; /* of the expression */
     uint32_t pending; /* bits of the rows at which a sum has no logarithm yet */
     int sign;         /* of its second column */
+    unsigned near;    /* the span of all but linear expressions */
+    unsigned span;    /* from its first column to those that it may predict */
     struct operands operands;
     struct formula formula;
 };
@@ -50,12 +52,14 @@ static int32_t log_of(soft_float x) {
 static soft_float cell_value(const struct related_column *column, size_t row) {
     unsigned format = number_format_of(column->column->type);
     int64_t cell = column->cells[row];
+    soft_float value = qres_number_value(
+        format,
+        operand_is_null(format, cell) ? 0 : number_from_cell(format, cell));
 
-    return qres_soft_divide(
-        qres_number_value(format, operand_is_null(format, cell)
-                                      ? 0
-                                      : number_from_cell(format, cell)),
-        qres_soft_power_of_ten(column->column->scale));
+    return column->column->scale == 0
+               ? value
+               : qres_soft_divide(
+                     value, qres_soft_power_of_ten(column->column->scale));
 }
 
 static void list_log_changes(const int32_t *logs, uint8_t *rows) {
@@ -135,12 +139,15 @@ static void screen(struct formula_search *search, enum relation_kind kind) {
     const struct relation *expression = &search->expression;
     unsigned view =
         kind == RELATION_INTEGRAL ? FACTOR_DIFFERENCE : FACTOR_VALUE;
+    unsigned source = expression->sources[0];
+    unsigned end = source + search->span + 1;
 
-    for (unsigned i = 0; i < search->block->count; i++) {
+    for (unsigned i = source > search->span ? source - search->span : 0;
+         i < end && i < search->block->count; i++) {
         struct related_column *column = &search->block->columns[i];
         int32_t score;
 
-        if (column->cost < COST_MIN || i == expression->sources[0] ||
+        if (column->cost < 256 || i == expression->sources[0] ||
             i == expression->sources[1]) {
             continue;
         }
@@ -201,11 +208,13 @@ static void screen_columns(struct formula_search *search, unsigned a,
     search->expression.sources[0] = (uint8_t)a;
     search->expression.sources[1] = (uint8_t)b;
     if (a == b) {
+        search->span = BLOCK_COLUMNS;
         screen_term(search, value, RELATION_FORMULA);
+        screen_term(search, FACTOR(1, FACTOR_DIFFERENCE), RELATION_INTEGRAL);
+        search->span = search->near;
         screen_delay(search);
         screen_term(search, FACTOR(1, FACTOR_RECIPROCAL), RELATION_FORMULA);
         screen_term(search, FACTOR(1, FACTOR_DIFFERENCE), RELATION_FORMULA);
-        screen_term(search, FACTOR(1, FACTOR_DIFFERENCE), RELATION_INTEGRAL);
         screen_term(search, value, RELATION_INTEGRAL);
         screen_term(search, FACTOR(1, FACTOR_PAIR_SUM), RELATION_INTEGRAL);
         return;
@@ -296,6 +305,7 @@ void qres_relate_formulas(struct column_block *block) {
     int32_t score_min = rows != 0 ? SCORE_MIN : 1;
 
     search->block = block;
+    search->near = rows != 0 ? 2 * reach : BLOCK_COLUMNS;
     search->columns =
         SCRATCH_ARRAY(&scratch, struct probed_column, block->count);
     search->scratch = scratch;

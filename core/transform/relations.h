@@ -62,9 +62,7 @@ struct shared_key {
 void qres_relate_keys(struct column_block *block);
 void qres_relate_formulas(struct column_block *block);
 
-/* Like qres_transform_relate_with, but with a given key. Each column's plan
- * has 1 in keys[0] if it gains from that key; costs[] are as in
- * related_column. */
+/* Like qres_transform_relate_with. With a `key`, no other keys are sought. */
 void qres_relate_by_key(const struct qres_transform_table *table,
                         const struct effort *effort, const uint8_t *is_text,
                         const struct shared_key *key, struct scratch scratch);

@@ -45,14 +45,15 @@ QRES_SIMD static size_t total_signal_vectors(const int16_t *signal,
 }
 
 /* Converts the cells of floats to ordinals, or the reverse. */
-QRES_SIMD static size_t flip_float_vectors(int64_t *values, size_t count,
-                                           unsigned format, int to_cells) {
+QRES_SIMD static size_t flip_float_vectors(const int64_t *from, int64_t *values,
+                                           size_t count, unsigned format,
+                                           int to_cells) {
     uint64_t sign = (uint64_t)1 << (format == NUMBER_FLOAT32 ? 31 : 63);
     uint64_t flipped = to_cells ? sign - 1 : ~sign;
     size_t i = 0;
 
     for (; i + SCAN_LANES <= count; i += SCAN_LANES) {
-        simd_u64 x = scan_load(values + i) & (2 * sign - 1);
+        simd_u64 x = scan_load(from + i) & (2 * sign - 1);
 
         simd_store(values + i,
                    (simd_u32)(x ^ ((simd_u64)((x & sign) == sign) & flipped)));
@@ -446,13 +447,41 @@ uint16_t *qres_sequence_sort(struct scratch *scratch, const int64_t *keys,
     return order;
 }
 
+/* Devices usually have small numbers, and then one count places their rows. */
+static void sort_rows(struct scratch scratch, const int64_t *keys, size_t count,
+                      const struct key_order *order) {
+    value_bounds bounds = qres_scan_bounds(keys, count);
+    uint16_t *places = order->places;
+    uint16_t *rows = order->rows;
+    uint16_t *starts;
+
+    if (bounds.span >= count) {
+        memcpy(rows, qres_sequence_sort(&scratch, keys, count),
+               count * sizeof *rows);
+        for (size_t i = 0; i < count; i++) {
+            places[rows[i]] = (uint16_t)i;
+        }
+        return;
+    }
+    starts = SCRATCH_ARRAY(&scratch, uint16_t, (size_t)bounds.span + 2);
+    memset(starts, 0, ((size_t)bounds.span + 2) * sizeof *starts);
+    for (size_t i = 0; i < count; i++) {
+        places[i] = starts[keys[i] - bounds.least + 1]++;
+    }
+    for (size_t key = 0; key < bounds.span; key++) {
+        starts[key + 1] = (uint16_t)(starts[key + 1] + starts[key]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        places[i] = (uint16_t)(places[i] + starts[keys[i] - bounds.least]);
+        rows[places[i]] = (uint16_t)i;
+    }
+}
+
 const struct key_order *qres_frame_order(const struct page_frame *frame,
                                          const struct sequence *sequence,
                                          const struct tree_step *step) {
     const int64_t *keys = operand_cells(sequence, step->parameters[1]);
     struct key_order *order = frame->order;
-    struct scratch scratch = frame->scratch;
-    size_t count = sequence->count;
     uint32_t key;
 
     if (order == NULL || keys == NULL || step->kind != QRES_TRANSFORM_KEY ||
@@ -463,11 +492,7 @@ const struct key_order *qres_frame_order(const struct page_frame *frame,
     key = frame->column->references[step->parameters[1] - 1] + 1u;
     if (order->key != key) {
         order->key = key;
-        memcpy(order->rows, qres_sequence_sort(&scratch, keys, count),
-               count * sizeof *order->rows);
-        for (size_t i = 0; i < count; i++) {
-            order->places[order->rows[i]] = (uint16_t)i;
-        }
+        sort_rows(frame->scratch, keys, sequence->count, order);
     }
     return order;
 }
@@ -506,23 +531,33 @@ void qres_sequence_keys(const struct sequence *sequence,
 void qres_sequence_to_cells(const struct sequence *sequence) {
     unsigned format = sequence->format;
     size_t count = format > NUMBER_DIGITS_MAX ? sequence->count : 0;
-    size_t i =
-        SCAN_VECTORS(flip_float_vectors(sequence->values, count, format, 1));
+    size_t i = SCAN_VECTORS(flip_float_vectors(
+        sequence->values, sequence->values, count, format, 1));
 
     for (; i < count; i++) {
         sequence->values[i] = number_to_cell(format, sequence->values[i]);
     }
 }
 
-void qres_sequence_from_cells(const struct sequence *sequence) {
+void qres_sequence_load(const struct sequence *sequence, const int64_t *cells) {
     unsigned format = sequence->format;
-    size_t count = format > NUMBER_DIGITS_MAX ? sequence->count : 0;
-    size_t i =
-        SCAN_VECTORS(flip_float_vectors(sequence->values, count, format, 0));
+    size_t count = sequence->count;
 
-    for (; i < count; i++) {
-        sequence->values[i] = number_from_cell(format, sequence->values[i]);
+    if (format <= NUMBER_DIGITS_MAX) {
+        if (cells != sequence->values) {
+            memcpy(sequence->values, cells, count * sizeof *cells);
+        }
+        return;
     }
+    for (size_t i = SCAN_VECTORS(
+             flip_float_vectors(cells, sequence->values, count, format, 0));
+         i < count; i++) {
+        sequence->values[i] = number_from_cell(format, cells[i]);
+    }
+}
+
+void qres_sequence_from_cells(const struct sequence *sequence) {
+    qres_sequence_load(sequence, sequence->values);
 }
 
 void qres_sequence_from_decimals(const struct sequence *sequence,
@@ -533,5 +568,7 @@ void qres_sequence_from_decimals(const struct sequence *sequence,
                                  .wide = sequence->format == NUMBER_FLOAT64};
 
     qres_cells_map(&map, sequence->values, sequence->count);
-    qres_sequence_from_cells(sequence);
+    if (!sequence->wants_cells) {
+        qres_sequence_from_cells(sequence);
+    }
 }

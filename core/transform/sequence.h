@@ -9,6 +9,8 @@
 #include "internal/pipeline.h"
 #include "soft_float.h"
 
+#include <string.h>
+
 /* Limits of the format. */
 #define STEP_DEPTH_MAX           10
 #define STEP_COUNT_MAX           255
@@ -70,7 +72,8 @@ struct sequence {
     uint8_t format; /* enum number_format */
     uint8_t depth;
     uint8_t is_main; /* decoder: the page's signal comes from it or below it */
-    uint8_t places;  /* encoder: decimal places that the values stand for */
+    uint8_t wants_cells; /* decoder: it is restored as cells, not ordinals */
+    uint8_t places;      /* encoder: decimal places that the values stand for */
     uint8_t is_derived;  /* encoder: a new quantity, not the parent's values */
     uint8_t derivations; /* encoder: derived sequences down to this one */
 };
@@ -113,6 +116,16 @@ static inline int operand_is_null(unsigned format, int64_t cell) {
     return cell == (format == NUMBER_FLOAT32   ? 0x7fc00000
                     : format == NUMBER_FLOAT64 ? 0x7ff8000000000000
                                                : INT64_MIN);
+}
+
+/* Like memmove. Most stretches of a sparse step are long, or a single item. */
+static inline void move_items(void *to, const void *from, size_t count,
+                              size_t size) {
+    if (count == 1) {
+        memmove(to, from, size);
+    } else {
+        memmove(to, from, count * size);
+    }
 }
 
 /* The prediction of a filter step from the last differences, newest first. */
@@ -164,7 +177,11 @@ void qres_sequence_keys(const struct sequence *sequence,
 void qres_sequence_to_cells(const struct sequence *sequence);
 void qres_sequence_from_cells(const struct sequence *sequence);
 
-/* Replaces each integer k by the ordinal of the float k / 10^places. */
+/* Sets the values to the ordinals of `cells`, which may be the values. */
+void qres_sequence_load(const struct sequence *sequence, const int64_t *cells);
+
+/* Replaces each integer k by the ordinal of the float k / 10^places, or by
+ * its cell if the sequence wants that. */
 void qres_sequence_from_decimals(const struct sequence *sequence,
                                  unsigned places);
 

@@ -81,7 +81,7 @@ int qres_detect_decimal(struct step_search *search,
             least = bits + places * probe.count * 10 / 3;
             candidate->step.parameters[0] = places;
             candidate->hints[0] = bits > 4 * probe.count; /* mostly inexact */
-            candidate->hints[1] = is_exact = bits <= probe.count;
+            is_exact = bits <= probe.count;
         }
     }
     /* Exact decimals show all their structure as integers. */

@@ -338,7 +338,8 @@ void qres_split_runs(struct step_search *search,
 
 /* ---- matches ------------------------------------------------------------- */
 
-#define ANCHOR_BITS 32 /* of the differences that select a candidate */
+#define MATCH_TAIL  256 /* values */
+#define ANCHOR_BITS 32  /* of the differences that select a candidate */
 
 struct match {
     uint32_t start;
@@ -466,7 +467,8 @@ static inline int may_match(const int64_t *values, size_t i, size_t source) {
 /* Greedy. The previous distance is tried first, as it is nearly free. */
 static uint32_t find_matches(struct scratch scratch,
                              const struct sequence *sequence,
-                             struct candidate *candidate, uint16_t *rows) {
+                             struct candidate *candidate, int skips,
+                             uint16_t *rows) {
     struct sequence *children = candidate->children;
     unsigned table_bits = qres_bit_length64(sequence->count);
     uint16_t *table =
@@ -508,6 +510,8 @@ static uint32_t find_matches(struct scratch scratch,
             distance = match.distance;
             done = match.start + match.length;
             next = done;
+            /* The end of a long match is enough as a source. */
+            i = skips && done > i + MATCH_TAIL ? done - MATCH_TAIL : i;
         }
     }
     add_literals(sequence, done, sequence->count, &children[LITERALS], rows);
@@ -525,7 +529,8 @@ void qres_split_matches(struct step_search *search,
                        sequence->count / MATCH_SHARE);
     }
     rows = add_subset(search, candidate, sequence);
-    count = find_matches(search->frame.scratch, sequence, candidate, rows);
+    count = find_matches(search->frame.scratch, sequence, candidate,
+                         search->effort->prunes, rows);
     for (unsigned i = 0; i < LITERALS; i++) {
         candidate->children[i].count = count;
     }

@@ -65,6 +65,14 @@ static void write_signal(const struct page_frame *frame,
     }
 }
 
+/* Steps that only move values pass the wish for cells to their children, and a
+ * decimal step fulfils it. That saves floats two conversions. */
+static int restores_cells(unsigned kind) {
+    return kind == QRES_TRANSFORM_KEY || kind == QRES_TRANSFORM_PERIOD ||
+           kind == QRES_TRANSFORM_RUNS || kind == QRES_TRANSFORM_SPARSE ||
+           kind == QRES_TRANSFORM_DICTIONARY || kind == QRES_TRANSFORM_DECIMAL;
+}
+
 int qres_step_decode(struct step_decoder *decoder,
                      const struct sequence *sequence) {
     struct scratch saved = decoder->frame.scratch;
@@ -74,9 +82,15 @@ int qres_step_decode(struct step_decoder *decoder,
 
     if (++copy.depth > STEP_DEPTH_MAX ||
         ++decoder->step_count > STEP_COUNT_MAX ||
-        !read_step(&decoder->in, decoder->kind_bits, step) ||
-        !qres_step_inverses[step->kind](decoder, step, &copy)) {
+        !read_step(&decoder->in, decoder->kind_bits, step)) {
         return 0;
+    }
+    copy.wants_cells = sequence->wants_cells && restores_cells(step->kind);
+    if (!qres_step_inverses[step->kind](decoder, step, &copy)) {
+        return 0;
+    }
+    if (sequence->wants_cells && !restores_cells(step->kind)) {
+        qres_sequence_to_cells(sequence);
     }
     decoder->cost += qres_step_cost(step->kind, sequence);
     /* The innermost main sequence is complete first. */
@@ -93,7 +107,9 @@ static void finish_cells(const struct sequence *root, enum qres_type type,
                          uint8_t *samples) {
     size_t width = qres_type_width(type);
 
-    qres_sequence_to_cells(root);
+    if (!root->wants_cells) {
+        qres_sequence_to_cells(root);
+    }
     if (width < 8 && root->format == NUMBER_INTEGER) {
         qres_type_store(type, root->values, root->count, samples, width);
         qres_type_load(type, samples, width, root->count, root->values);
@@ -153,6 +169,7 @@ int qres_transform_decode_ordered(const struct qres_page_output *output,
                output->count * sizeof *output->links.signal);
         decoder->needs_signal = 0;
     }
+    frame->root.wants_cells = !decoder->needs_signal; /* from ordinals */
     qres_reader_init(&decoder->in, page + 2, size - 2);
     if (operands >> output->column->reference_count != 0 ||
         !qres_step_decode(decoder, &frame->root) ||

@@ -321,6 +321,7 @@ static int restore_scaled(struct step_decoder *decoder,
         return 0;
     }
     sequence->format = corrections.format;
+    sequence->wants_cells = corrections.wants_cells && corrections.count == 0;
     if (step->kind == QRES_TRANSFORM_DIVIDE) {
         for (size_t i = 0; i < sequence->count; i++) {
             values[i] = qres_int64((uint64_t)values[i] * (uint64_t)scale);
@@ -333,6 +334,9 @@ static int restore_scaled(struct step_decoder *decoder,
     }
     for (size_t i = 0; i < corrections.count; i++) {
         values[i] = qres_add64_wrap(values[i], corrections.values[i]);
+    }
+    if (corrections.wants_cells && corrections.count != 0) {
+        qres_sequence_to_cells(sequence);
     }
     return 1;
 }
@@ -518,9 +522,10 @@ static int select_stretches(const int64_t *gaps, const int64_t *lengths,
             return 0;
         }
         at += (uint32_t)gaps[i];
-        for (uint32_t end = at + (uint32_t)lengths[i]; at < end;) {
-            rows[kept++] = sequence->rows[at++];
-        }
+        move_items(rows + kept, sequence->rows + at, (size_t)lengths[i],
+                   sizeof *rows);
+        at += (uint32_t)lengths[i];
+        kept += (uint32_t)lengths[i];
     }
     /* They wait at the end, where the output never overtakes them. */
     sequence->values += total - kept;
@@ -535,6 +540,9 @@ static int restore_sparse(struct step_decoder *decoder,
     int64_t count = step->parameters[0];
     int64_t *out = sequence->values;
     int64_t *end = out + sequence->count;
+    int64_t usual = sequence->wants_cells
+                        ? number_to_cell(sequence->format, step->parameters[1])
+                        : step->parameters[1];
     const int64_t *lists[2];
     const int64_t *kept;
 
@@ -554,13 +562,15 @@ static int restore_sparse(struct step_decoder *decoder,
     }
     kept = sequence->values;
     for (size_t i = 0; i < (size_t)count; i++) {
-        fill_values(out, (size_t)lists[0][i], step->parameters[1]);
+        size_t length = (size_t)lists[1][i];
+
+        fill_values(out, (size_t)lists[0][i], usual);
         out += lists[0][i];
-        for (const int64_t *stop = kept + lists[1][i]; kept < stop;) {
-            *out++ = *kept++;
-        }
+        move_items(out, kept, length, sizeof *out);
+        out += length;
+        kept += length;
     }
-    fill_values(out, (size_t)(end - out), step->parameters[1]);
+    fill_values(out, (size_t)(end - out), usual);
     return 1;
 }
 

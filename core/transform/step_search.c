@@ -607,9 +607,7 @@ int qres_transform_encode_with(const struct qres_transform_input *input,
     best.bytes = scratch_take(&search->frame.scratch, 3 * bound);
     search->end = best.bytes + 3 * bound;
     if (size > 2 && survey(search, size)) {
-        memcpy(search->frame.root.values, input->page.cells,
-               input->page.count * sizeof(int64_t));
-        qres_sequence_from_cells(&search->frame.root);
+        qres_sequence_load(&search->frame.root, input->page.cells);
         best.cost = (size < bound ? size : bound) - 1;
         encode_sequence(search, &search->frame.root, 0, &best);
     }

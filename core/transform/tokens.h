@@ -24,7 +24,11 @@
 #define TOKEN_WEIGHT_MAX    63
 
 #define TOKEN_STATES_MAX (1 << TOKEN_LOG_MAX)
+#define TOKEN_BLOCK      (SIMD_SIZE / 2) /* tokens in a vector */
 #define ACTIVITY_END     (4 * TOKEN_COUNT << TOKEN_RATE_MAX)
+
+/* What any tokens can make a decoder read, so that its loops need no checks. */
+#define TOKEN_STREAM_SIZE_MAX (QRES_ROWS_MAX / 8 * (TOKEN_LOG_MAX + 63) + 64)
 
 enum token_parameter {
     TOKEN_SIZE,

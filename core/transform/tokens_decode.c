@@ -5,25 +5,26 @@
  */
 #include "tokens.h"
 
-#include <string.h>
+#include "scan_simd.h"
 
-#define TABLES_SIZE_MAX 4096
-/* What any tokens can make the loops read, so that these need no checks. */
-#define STREAM_SIZE_MAX (QRES_ROWS_MAX / 8 * (TOKEN_LOG_MAX + 63) + 64)
+#include <string.h>
 
 struct token_decoder {
     /* By class and state: bits to read, token << 8, first next state << 16. */
     uint32_t moves[TOKEN_CLASSES_MAX * TOKEN_STATES_MAX];
+    uint32_t heads[TOKEN_COUNT];            /* the parts of a move by token */
+    uint32_t refills[2 * TOKEN_STATES_MAX]; /* and by number */
     uint64_t bases[TOKEN_COUNT];
     uint64_t masks[TOKEN_COUNT];
     uint8_t widths[TOKEN_COUNT];
     uint16_t classes[ACTIVITY_END];
     struct token_table table;
     unsigned token_count;
+    unsigned exact_count; /* of tokens without open bits */
     unsigned log;
     unsigned rate; /* 0: the moves already lead to the next class */
-    uint8_t tokens[QRES_ROWS_MAX];
-    uint8_t stream[STREAM_SIZE_MAX];
+    uint16_t tokens[QRES_ROWS_MAX];
+    uint8_t stream[TOKEN_STREAM_SIZE_MAX];
 };
 
 _Static_assert(sizeof(struct token_decoder) <= QRES_DIRECT_WORK_SIZE, "work");
@@ -101,17 +102,31 @@ static int read_weights(struct qres_bit_reader *in, struct token_table *table) {
 /* A token's states continue with the numbers from its slot count upwards. */
 static void list_moves(struct token_decoder *decoder, uint32_t *moves) {
     struct token_table *table = &decoder->table;
-    unsigned log = decoder->log;
-    uint32_t states = (uint32_t)1 << log;
+    size_t states = (size_t)1 << decoder->log;
 
-    for (uint32_t state = 0; state < states; state++) {
-        uint32_t token = table->owners[state];
-        uint32_t number = table->slots[token]++;
-        uint32_t count = log + 1 - qres_bit_length64(number);
-        uint32_t first = (number << count) - states;
+    for (uint32_t t = 0; t < table->count; t++) {
+        uint32_t next_class = decoder->rate == 0 ? decoder->classes[4 * t] : 0u;
 
-        first += decoder->rate == 0 ? decoder->classes[4 * token] : 0;
-        moves[state] = count | token << 8 | first << 16;
+        decoder->heads[t] = t << 8 | next_class << 16;
+    }
+    for (size_t state = 0; state < states; state++) {
+        size_t token = table->owners[state];
+
+        moves[state] =
+            decoder->heads[token] + decoder->refills[table->slots[token]++];
+    }
+}
+
+/* Bits are appended to a number until it is a state again. */
+static void list_refills(struct token_decoder *decoder) {
+    uint32_t states = (uint32_t)1 << decoder->log;
+
+    for (uint32_t count = 0; count <= decoder->log; count++) {
+        uint32_t *refills = decoder->refills + (states >> count);
+
+        for (uint32_t i = 0; i < states >> count; i++) {
+            refills[i] = count + (i << count << 16);
+        }
     }
 }
 
@@ -124,9 +139,11 @@ static int read_tables(struct token_decoder *decoder,
     decoder->rate =
         class_count > 1 ? (unsigned)step->parameters[TOKEN_RATE] : 0;
     decoder->token_count = 0;
+    decoder->exact_count = 4u << precision;
     if (decoder->rate == 0) {
         qres_token_classes(step, TOKEN_COUNT, decoder->log, decoder->classes);
     }
+    list_refills(decoder);
     for (unsigned c = 0; c < class_count; c++) {
         if (!read_weights(in, &decoder->table) ||
             !qres_token_table_build(&decoder->table, decoder->log)) {
@@ -166,9 +183,9 @@ struct strip {
 };
 
 /* Takes bits from the low end of *bits, and adds their number to *used. */
-TOKEN_LOOP uint8_t get_token(const struct token_decoder *decoder, unsigned rate,
-                             struct strip *strip, uint64_t *bits,
-                             uint32_t *used) {
+TOKEN_LOOP uint16_t get_token(const struct token_decoder *decoder,
+                              unsigned rate, struct strip *strip,
+                              uint64_t *bits, uint32_t *used) {
     uint32_t move =
         decoder->moves[strip->state +
                        (rate != 0 ? decoder->classes[strip->activity] : 0u)];
@@ -178,7 +195,7 @@ TOKEN_LOOP uint8_t get_token(const struct token_decoder *decoder, unsigned rate,
     strip->activity = next_activity(strip->activity, token, rate);
     *bits >>= move & 63;
     *used += move;
-    return (uint8_t)token;
+    return (uint16_t)token;
 }
 
 /* Returns the position after the tokens, or 0 if a strip does not end in state
@@ -187,7 +204,7 @@ TOKEN_LOOP size_t get_tokens(struct token_decoder *decoder, unsigned rate,
                              size_t count, size_t position) {
     struct strip strips[TOKEN_STRIPS];
     size_t length = count / TOKEN_STRIPS;
-    uint8_t *tokens = decoder->tokens;
+    uint16_t *tokens = decoder->tokens;
     uint64_t states = 0;
 
     TOKEN_UNROLL
@@ -222,38 +239,72 @@ TOKEN_LOOP size_t get_tokens(struct token_decoder *decoder, unsigned rate,
     return states == 0 ? position : 0;
 }
 
-/* Returns the position after the bits that the tokens leave open. */
+/* Returns the position after the bits that some tokens leave open. */
 TOKEN_LOOP size_t get_values(const struct token_decoder *decoder,
-                             int64_t *values, size_t count, size_t position) {
-    if (decoder->widths[decoder->token_count - 1] > 56) {
-        for (size_t i = 0; i < count; i++) {
-            unsigned token = decoder->tokens[i];
-            uint64_t bits = (uint32_t)peek_bits(decoder->stream, position) |
-                            peek_bits(decoder->stream, position + 32) << 32;
+                             int64_t *values, size_t first, size_t end,
+                             size_t position) {
+    int is_wide = decoder->widths[decoder->token_count - 1] > 56;
 
-            values[i] = qres_int64(decoder->bases[token] +
-                                   (bits & decoder->masks[token]));
-            position += decoder->widths[token];
-        }
-        return position;
-    }
-    for (size_t i = 0; i < count; i++) {
-        unsigned token = decoder->tokens[i];
+    TOKEN_UNROLL
+    for (size_t i = first; i < end && !is_wide; i++) {
+        size_t token = decoder->tokens[i];
 
         values[i] = qres_int64(
             decoder->bases[token] +
             (peek_bits(decoder->stream, position) & decoder->masks[token]));
         position += decoder->widths[token];
     }
+    for (size_t i = first; i < end && is_wide; i++) {
+        size_t token = decoder->tokens[i];
+        uint64_t bits = (uint32_t)peek_bits(decoder->stream, position) |
+                        peek_bits(decoder->stream, position + 32) << 32;
+
+        values[i] =
+            qres_int64(decoder->bases[token] + (bits & decoder->masks[token]));
+        position += decoder->widths[token];
+    }
     return position;
 }
+
+#ifdef SCAN_SIMD
+/* Small tokens are zigzag codes without open bits. Returns the values done. */
+QRES_SIMD static size_t get_value_vectors(const struct token_decoder *decoder,
+                                          const struct sequence *sequence,
+                                          size_t *position) {
+    uint32_t wide = 0x10001 * (0xffff & (0u - decoder->exact_count));
+    uint64_t centre = decoder->bases[0];
+    int64_t *values = sequence->values;
+    size_t at = *position;
+    size_t i = 0;
+
+    for (; i + TOKEN_BLOCK <= sequence->count; i += TOKEN_BLOCK) {
+        if (simd_any(simd_load(decoder->tokens + i) & wide)) {
+            at = get_values(decoder, values, i, i + TOKEN_BLOCK, at);
+            continue;
+        }
+        SIMD_UNROLL
+        for (size_t j = i; j < i + TOKEN_BLOCK; j += SIMD_LANES) {
+            simd_u32 tokens = simd_load_u16(decoder->tokens + j);
+            simd_u32 signs = simd_asr(tokens << 31, 31);
+            simd_u32 halves[2];
+
+            simd_zip(tokens >> 1 ^ signs, signs, halves);
+            simd_store(values + j, (simd_u32)((simd_u64)halves[0] + centre));
+            simd_store(values + j + SCAN_LANES,
+                       (simd_u32)((simd_u64)halves[1] + centre));
+        }
+    }
+    *position = at;
+    return i;
+}
+#endif
 
 /* Returns whether the values take exactly `size` bytes of the stream. */
 TOKEN_LOOP int get_stream(struct token_decoder *decoder,
                           const struct sequence *sequence, size_t size) {
-    int64_t *values = sequence->values;
     size_t count = sequence->count;
     size_t position = 1;
+    size_t done;
 
     for (unsigned first = decoder->stream[0]; first % 2 == 0; first /= 2) {
         position++;
@@ -264,13 +315,8 @@ TOKEN_LOOP int get_stream(struct token_decoder *decoder,
     if (position == 0 || position > 8 * size) {
         return 0;
     }
-    if (decoder->widths[decoder->token_count - 1] != 0) {
-        position = get_values(decoder, values, count, position);
-    } else {
-        for (size_t i = 0; i < count; i++) {
-            values[i] = qres_int64(decoder->bases[decoder->tokens[i]]);
-        }
-    }
+    done = SCAN_VECTORS(get_value_vectors(decoder, sequence, &position));
+    position = get_values(decoder, sequence->values, done, count, position);
     return (position + 7) / 8 == size;
 }
 
@@ -294,7 +340,8 @@ int qres_tokens_decode(const struct tree_step *step, const uint8_t *payload,
         return 0;
     }
     size -= in.position;
-    if (size == 0 || size > STREAM_SIZE_MAX - 16 || payload[in.position] == 0) {
+    if (size == 0 || size > TOKEN_STREAM_SIZE_MAX - 16 ||
+        payload[in.position] == 0) {
         return 0;
     }
     memcpy(decoder->stream, payload + in.position, size);

@@ -16,7 +16,9 @@
 #define TOKENS_COUNT_MIN 24   /* fewer values always get codes */
 #define CODES_COUNT_MAX  256  /* more values never do */
 #define WEIGHT_BITS      4    /* about, of a token in a table */
+#define OPEN_PRICE       16   /* Q8 bits per value in a block with open bits */
 #define TABLE_BITS       48   /* the price of a further class */
+#define TABLES_SIZE_MAX  4096
 #define BACKWARD_SIZE    (QRES_ROWS_MAX / 8 * TOKEN_LOG_MAX + 32)
 
 /* How a token changes the encoder's state. */
@@ -39,11 +41,10 @@ struct token_encoder {
     unsigned log;
     uint16_t symbols[QRES_ROWS_MAX]; /* the token, and later its class << 8 */
     uint8_t backward[BACKWARD_SIZE];
-    uint8_t payload[]; /* 10 bytes per value, and the tables */
+    uint8_t payload[TABLES_SIZE_MAX + TOKEN_STREAM_SIZE_MAX];
 };
 
-_Static_assert(sizeof(struct token_encoder) + 16384 <= QRES_DIRECT_WORK_SIZE,
-               "work size");
+_Static_assert(sizeof(struct token_encoder) <= QRES_DIRECT_WORK_SIZE, "work");
 
 /* ---- tokens -------------------------------------------------------------- */
 
@@ -99,8 +100,9 @@ static void make_tokens(struct token_encoder *encoder, const int64_t *values,
     for (size_t i =
              SCAN_VECTORS(make_token_vectors(encoder, values, count, tokens));
          i < count; i++) {
-        tokens[i] = (uint16_t)token_of(
-            (uint64_t)values[i] - (uint64_t)encoder->centre, encoder->precision);
+        tokens[i] =
+            (uint16_t)token_of((uint64_t)values[i] - (uint64_t)encoder->centre,
+                               encoder->precision);
     }
 }
 
@@ -138,7 +140,8 @@ static uint32_t weigh_counts(const uint32_t *counts, unsigned token_count,
 }
 
 static unsigned count_tokens(const struct token_encoder *encoder,
-                             value_bounds bounds, unsigned precision) {
+                             value_bounds bounds) {
+    unsigned precision = encoder->precision;
     uint64_t least = (uint64_t)bounds.least - (uint64_t)encoder->centre;
     unsigned low = token_of(least, precision);
     unsigned high = token_of(least + bounds.span, precision);
@@ -167,82 +170,119 @@ static unsigned coarsen_counts(uint32_t *counts, unsigned token_count,
     return end;
 }
 
-/*
- * Chooses the centre and the precision from `count` of `total` values, which
- * have these bounds. Returns the Q8 bits that the former would need.
- */
-static uint32_t choose_precision(struct token_encoder *encoder,
-                                 const int64_t *values, size_t count,
-                                 size_t total, value_bounds bounds) {
-    /* A sample underestimates the entropy by 0.72 bits for each token. */
-    uint32_t price =
-        (uint32_t)(256 + 6 * 256 * count / total);
+/* Counts the tokens of `count` values at the finest precision up to `most` that
+ * their bounds allow. Returns the bits that the tokens leave open. */
+static uint32_t count_probes(struct token_encoder *encoder,
+                             const int64_t *values, size_t count,
+                             value_bounds bounds, unsigned most) {
     uint32_t *counts = encoder->counts;
-    uint32_t least = UINT32_MAX;
     uint32_t open_bits = 0;
-    unsigned precision = TOKEN_PRECISION_MAX;
-    unsigned token_count;
 
     encoder->centre = find_centre(values, count);
-    while (count_tokens(encoder, bounds, precision) > TOKEN_COUNT) {
-        precision--;
+    encoder->precision = most;
+    while (count_tokens(encoder, bounds) > TOKEN_COUNT) {
+        encoder->precision--;
     }
-    token_count = count_tokens(encoder, bounds, precision);
-    encoder->precision = precision;
+    encoder->token_count = count_tokens(encoder, bounds);
     make_tokens(encoder, values, count);
-    memset(counts, 0, token_count * sizeof *counts);
+    memset(counts, 0, encoder->token_count * sizeof *counts);
     for (size_t i = 0; i < count; i++) {
         counts[encoder->symbols[i]]++;
     }
-    for (unsigned t = 4u << precision; t < token_count; t++) {
-        open_bits += counts[t] * token_width(t, precision);
+    for (unsigned t = 4u << encoder->precision; t < encoder->token_count; t++) {
+        open_bits += counts[t] * token_width(t, encoder->precision);
     }
-    for (;; precision--) {
-        if (token_count > 2u << precision || precision == 0) {
-            uint32_t bits = weigh_counts(counts, token_count, price) +
-                            256 * open_bits + (uint32_t)(token_count * 256 * count / total);
+    return open_bits;
+}
 
-            if (bits < least) {
-                least = bits;
-                encoder->precision = precision;
-            }
-        }
-        if (precision == 0) {
-            return least;
-        }
-        token_count = coarsen_counts(counts, token_count, precision, &open_bits);
-    }
+/* The Q8 bits of counted tokens, which are `count` of `total`. A sample misses
+ * about a bit of entropy for each token, and bears a part of the tables. */
+static uint32_t weigh_tokens(const struct token_encoder *encoder, size_t count,
+                             size_t total) {
+    uint32_t share = (uint32_t)(256 * count / total);
+
+    return weigh_counts(encoder->counts, encoder->token_count,
+                        256 + 6 * share) +
+           encoder->token_count * share;
 }
 
 uint32_t qres_tokens_estimate(const int64_t *values, size_t count, size_t total,
                               void *work) {
-    uint64_t bits = choose_precision(work, values, count, total,
-                                     qres_scan_bounds(values, count));
+    uint64_t bits =
+        count_probes(work, values, count, qres_scan_bounds(values, count), 1);
 
-    return (uint32_t)(bits * total / count / 256);
+    return (uint32_t)((256 * bits + weigh_tokens(work, count, total)) * total /
+                      count / 256);
+}
+
+/* Chooses the centre and the precision from `count` of `total` values. */
+static void choose_precision(struct token_encoder *encoder,
+                             const int64_t *values, size_t count, size_t total,
+                             value_bounds bounds) {
+    uint32_t open_bits =
+        count_probes(encoder, values, count, bounds, TOKEN_PRECISION_MAX);
+    unsigned precision = encoder->precision;
+    uint32_t least = UINT32_MAX;
+
+    /* Small tokens mean the same at the next lower precision. */
+    while (precision != 0 && encoder->token_count <= 2u << precision) {
+        precision--;
+    }
+    for (;; precision--) {
+        /* Open bits take time, unless most blocks have none. */
+        size_t slow_count = 8 * open_bits < count ? 8 * open_bits : count;
+        uint32_t bits = weigh_tokens(encoder, count, total) + 256 * open_bits +
+                        OPEN_PRICE * (uint32_t)slow_count;
+
+        if (bits < least) {
+            least = bits;
+            encoder->precision = precision;
+        }
+        if (precision == 0 || bits - least > 2 * OPEN_PRICE * count) {
+            break;
+        }
+        encoder->token_count = coarsen_counts(
+            encoder->counts, encoder->token_count, precision, &open_bits);
+    }
+    encoder->token_count = count_tokens(encoder, bounds);
 }
 
 /* ---- classes ------------------------------------------------------------- */
 
+/* Small tokens depend most on the previous one, and large ones on a mean. */
+static unsigned choose_rate(const struct token_encoder *encoder, size_t count) {
+    enum { PROBES = 64 };
+    size_t small = 0;
+
+    for (size_t i = 0; i < PROBES; i++) {
+        small += encoder->symbols[spread_index(i, count)] < 4;
+    }
+    return small > PROBES / 2 ? 0 : 2;
+}
+
+/* The classes whose tables so many values may pay for. */
+static size_t count_classes_max(size_t count) {
+    if (count < 3000) {
+        return count < 400 ? 1 : 3;
+    }
+    return count < 12000 ? 5 : TOKEN_CLASSES_MAX;
+}
+
 /* Sets the rate, and limits that give each class a like share of the bits. */
 static void choose_limits(struct token_encoder *encoder, size_t count,
                           struct tree_step *step) {
-    enum { WINDOW = 64, WARM_UP = 8 };
-    size_t wanted = count < 400 ? 1 : count < 3000 ? 3 : count < 12000 ? 5 : 8;
+    enum { WINDOW = 64 };
+    size_t wanted = count_classes_max(count);
     size_t windows = (count < PROBES_MAX ? count : PROBES_MAX) / WINDOW;
     uint32_t *shares = encoder->counts;
     int64_t *limit = step->parameters + TOKEN_LIMITS;
-    uint32_t small = 0;
     uint32_t total = 0;
     unsigned rate;
 
     if (wanted == 1) {
         return;
     }
-    for (size_t i = 0; i < 64; i++) {
-        small += encoder->symbols[spread_index(i, count)] < 4;
-    }
-    rate = small > 32 ? 0 : 2;
+    rate = choose_rate(encoder, count);
     memset(shares, 0, 4 * encoder->token_count * sizeof *shares);
     for (size_t w = 0; w < windows; w++) {
         const uint16_t *tokens =
@@ -312,7 +352,6 @@ static unsigned join_classes(struct token_encoder *encoder, size_t count,
     uint32_t last_bits = weigh_counts(last, token_count, 256 * WEIGHT_BITS);
     unsigned kept = 0;
 
-    targets[0] = 0;
     for (unsigned c = 1; c < TOKEN_CLASSES_MAX && limits[c - 1] != 0; c++) {
         const uint32_t *own = encoder->counts + c * TOKEN_COUNT;
         uint32_t own_bits = weigh_counts(own, token_count, 256 * WEIGHT_BITS);
@@ -325,7 +364,7 @@ static unsigned join_classes(struct token_encoder *encoder, size_t count,
         both_bits = weigh_counts(both, token_count, 256 * WEIGHT_BITS);
         limits[c - 1] = 0;
         if (both_bits > last_bits + own_bits +
-                            256 * (TABLE_BITS + token_count + count / 512)) {
+                            256 * (TABLE_BITS + token_count + count / 2048)) {
             limits[kept++] = limit;
             last += TOKEN_COUNT;
             last_bits = own_bits;
@@ -346,9 +385,9 @@ static void put_code(struct qres_bit_writer *out, uint64_t value,
                      unsigned order) {
     unsigned length = qres_bit_length64(value >> order);
 
-    qres_bit_writer_put64(out, length < 64 ? low_bits_of(UINT64_MAX, length)
-                                           : UINT64_MAX,
-                          length + (length < 64));
+    qres_bit_writer_put64(
+        out, length < 64 ? low_bits_of(UINT64_MAX, length) : UINT64_MAX,
+        length + (length < 64));
     if (length > 1) {
         qres_bit_writer_put64(out, low_bits_of(value >> order, length - 1),
                               length - 1);
@@ -369,8 +408,9 @@ static void put_weights(struct token_table *table, const uint32_t *counts,
     qres_bit_writer_put(out, table->count - 1, 8);
     for (unsigned t = 0; t < table->count; t++) {
         uint32_t weight =
-            counts[t] == 0 ? 0
-                           : (qres_square_root64(counts[t] * scale >> 16 | 1) + 1) / 2;
+            counts[t] == 0
+                ? 0
+                : (qres_square_root64(counts[t] * scale >> 16 | 1) + 1) / 2;
         int64_t before = t == 0 ? 0 : table->weights[t - 1 - (t > 1)];
 
         table->weights[t] = (uint8_t)weight;
@@ -403,7 +443,7 @@ static void list_rules(struct token_encoder *encoder, unsigned class_number) {
 /* Writes the tables, and returns their size. */
 static size_t put_tables(struct token_encoder *encoder, size_t count,
                          struct tree_step *step) {
-    uint8_t targets[TOKEN_CLASSES_MAX] = {0};
+    uint8_t targets[TOKEN_CLASSES_MAX] = {0, 1, 2, 3, 4, 5, 6, 7};
     unsigned class_count = join_classes(encoder, count, step, targets);
     unsigned log = qres_bit_length64(count / class_count) - 2;
     unsigned least = qres_bit_length64(encoder->token_count) + 2;
@@ -411,10 +451,10 @@ static size_t put_tables(struct token_encoder *encoder, size_t count,
 
     log = log < least ? least : log;
     log = log < TOKEN_LOG_MIN ? TOKEN_LOG_MIN : log;
-    encoder->log = log < 11 ? log : 11;
+    encoder->log = log < TOKEN_LOG_MAX ? log : TOKEN_LOG_MAX;
     step->parameters[TOKEN_LOG] = encoder->log;
     step->parameters[TOKEN_RATE] *= class_count > 1;
-    qres_bit_writer_init(&out, encoder->payload, 8192);
+    qres_bit_writer_init(&out, encoder->payload, TABLES_SIZE_MAX);
     for (unsigned c = 0; c < class_count; c++) {
         put_weights(&encoder->table, encoder->counts + c * TOKEN_COUNT,
                     encoder->token_count, &out);
@@ -422,7 +462,7 @@ static size_t put_tables(struct token_encoder *encoder, size_t count,
         list_rules(encoder, c);
     }
     /* The symbols still have the classes from before they were joined. */
-    for (unsigned c = TOKEN_CLASSES_MAX; c-- != 0 && class_count != 0;) {
+    for (unsigned c = TOKEN_CLASSES_MAX; c-- != 0;) {
         if (targets[c] != c) {
             memcpy(encoder->rules + c * TOKEN_COUNT,
                    encoder->rules + targets[c] * TOKEN_COUNT,
@@ -505,64 +545,80 @@ TOKEN_LOOP void flush_forward(struct bit_buffer *out) {
     out->count %= 8;
 }
 
-/* Appends the bits that the tokens leave open, and returns their end. */
-TOKEN_LOOP uint8_t *put_open_bits(const struct token_encoder *encoder,
-                                  const int64_t *values, size_t count,
-                                  uint8_t *next) {
-    enum { BATCH = 4 };
-    struct bit_buffer out = {next, 0, 0};
-    uint64_t centre = (uint64_t)encoder->centre;
+/* Appends the bits that some tokens leave open. */
+TOKEN_LOOP void put_open_bits(const struct token_encoder *encoder,
+                              const int64_t *values, size_t first, size_t end,
+                              struct bit_buffer *out) {
+    for (size_t i = first; i < end; i++) {
+        uint64_t distance = (uint64_t)values[i] - (uint64_t)encoder->centre;
+        unsigned width = encoder->widths[encoder->symbols[i] & 255];
 
-    for (size_t i = 0; i < count; i += BATCH) {
-        unsigned widths[BATCH];
-        unsigned total = 0;
-
-        TOKEN_UNROLL
-        for (size_t j = 0; j < BATCH; j++) {
-            total += widths[j] = encoder->widths[encoder->symbols[i + j] & 255];
+        if (width > 56) {
+            append_bits(out, distance, 32);
+            flush_forward(out);
+            distance >>= 32;
+            width -= 32;
         }
-        if (total <= 56 && i + BATCH <= count) {
-            TOKEN_UNROLL
-            for (size_t j = 0; j < BATCH; j++) {
-                append_bits(&out, (uint64_t)values[i + j] - centre, widths[j]);
-            }
-            flush_forward(&out);
+        append_bits(out, distance, width);
+        flush_forward(out);
+    }
+}
+
+#ifdef SCAN_SIMD
+/* Skips blocks without open bits, and flushes once for four narrow values.
+ * Returns the values done. */
+QRES_SIMD static size_t put_open_vectors(const struct token_encoder *encoder,
+                                         const int64_t *values, size_t count,
+                                         struct bit_buffer *buffer) {
+    uint32_t exact = 4u << encoder->precision;
+    uint32_t open = 0x10001 * (0xff & (0u - exact));
+    uint32_t wide = 2 * (16u << encoder->precision); /* over 14 open bits */
+    uint32_t too_wide = 0x10001 * (0xff & (0u - wide));
+    uint64_t centre = (uint64_t)encoder->centre;
+    struct bit_buffer out = *buffer;
+    size_t i = 0;
+
+    for (; i + TOKEN_BLOCK <= count; i += TOKEN_BLOCK) {
+        simd_u32 symbols = simd_load(encoder->symbols + i);
+
+        if (!simd_any(symbols & open)) {
             continue;
         }
-        for (size_t j = i; j < i + BATCH && j < count; j++) {
-            uint64_t distance = (uint64_t)values[j] - centre;
-            unsigned width = encoder->widths[encoder->symbols[j] & 255];
-
-            if (width > 56) {
-                append_bits(&out, distance, 32);
+        if (simd_any(symbols & too_wide)) {
+            put_open_bits(encoder, values, i, i + TOKEN_BLOCK, &out);
+            continue;
+        }
+        SIMD_UNROLL
+        for (size_t j = 0; j < TOKEN_BLOCK; j++) {
+            append_bits(&out, (uint64_t)values[i + j] - centre,
+                        encoder->widths[encoder->symbols[i + j] & 255]);
+            if (j % 4 == 3) {
                 flush_forward(&out);
-                distance >>= 32;
-                width -= 32;
             }
-            append_bits(&out, distance, width);
-            flush_forward(&out);
         }
     }
-    return out.next + (out.count != 0);
+    *buffer = out;
+    return i;
 }
+#endif
 
 /* Returns the size of the payload. */
 TOKEN_LOOP size_t put_tokens(struct token_encoder *encoder,
                              const int64_t *values, size_t count,
                              struct tree_step *step) {
     const uint8_t *stream;
-    uint8_t *next;
+    struct bit_buffer out = {encoder->payload, 0, 0};
     size_t size;
 
     count_symbols(encoder, (unsigned)step->parameters[TOKEN_RATE], count);
-    next = encoder->payload + put_tables(encoder, count, step);
+    out.next += put_tables(encoder, count, step);
     stream = put_symbols(encoder, count);
     size = (size_t)(encoder->backward + BACKWARD_SIZE - stream);
-    next = (uint8_t *)memcpy(next, stream, size) + size;
-    if (encoder->widths[encoder->token_count - 1] != 0) {
-        next = put_open_bits(encoder, values, count, next);
-    }
-    return (size_t)(next - encoder->payload);
+    out.next = (uint8_t *)memcpy(out.next, stream, size) + size;
+    put_open_bits(encoder, values,
+                  SCAN_VECTORS(put_open_vectors(encoder, values, count, &out)),
+                  count, &out);
+    return (size_t)(out.next - encoder->payload) + (out.count != 0);
 }
 
 #ifdef TOKEN_LOOPS_TWICE
@@ -576,14 +632,14 @@ QRES_SIMD static size_t put_tokens_quickly(struct token_encoder *encoder,
 static size_t encode_tokens(struct token_encoder *encoder,
                             const int64_t *values, size_t count,
                             value_bounds bounds, struct tree_step *step) {
-    size_t probes = count < PROBES_MAX ? count : PROBES_MAX;
+    size_t most = count < 8192 ? PROBES_MAX / 2 : PROBES_MAX;
+    size_t probes = count < most ? count : most;
 
     for (size_t i = 0; probes < count && i < probes; i++) {
         encoder->probes[i] = values[spread_index(i, count)];
     }
-    (void)choose_precision(encoder, probes < count ? encoder->probes : values,
-                           probes, count, bounds);
-    encoder->token_count = count_tokens(encoder, bounds, encoder->precision);
+    choose_precision(encoder, probes < count ? encoder->probes : values, probes,
+                     count, bounds);
     for (unsigned t = 0; t < encoder->token_count; t++) {
         encoder->widths[t] = (uint8_t)token_width(t, encoder->precision);
     }
@@ -593,7 +649,8 @@ static size_t encode_tokens(struct token_encoder *encoder,
     step->parameters[TOKEN_PRECISION] = encoder->precision;
     choose_limits(encoder, count, step);
     qres_token_classes(step, encoder->token_count, 8, encoder->classes);
-    for (size_t c = 0; c < TOKEN_CLASSES_MAX; c++) {
+    for (size_t c = 0; c == 0 || step->parameters[TOKEN_LIMITS + c - 1] != 0;
+         c++) {
         memset(encoder->counts + c * TOKEN_COUNT, 0,
                encoder->token_count * sizeof *encoder->counts);
     }

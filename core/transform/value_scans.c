@@ -12,6 +12,8 @@
 
 #include <string.h>
 
+#define DECIMAL_LIMIT ((uint64_t)1 << 50)
+
 #ifdef SCAN_SIMD
 #define BOUNDS_BLOCK 64
 
@@ -110,6 +112,28 @@ QRES_SIMD static size_t scan_edges(const int64_t *values, size_t count,
     return i;
 }
 
+/* A division of exact operands rounds as the specification requires. */
+QRES_SIMD static size_t scan_decimals(int64_t *values, size_t count,
+                                      unsigned places) {
+    simd_f64 power = (simd_f64)simd_splat64(
+        qres_float64_from_fixed((int64_t)qres_figures_powers[places], 0));
+    size_t i = 0;
+
+    for (; i + SCAN_LANES <= count; i += SCAN_LANES) {
+        simd_u64 ordinals = scan_load(values + i);
+        simd_u64 cells = ordinals ^ (simd_u64)((simd_i64)ordinals < 0) >> 1;
+        simd_u64 k = simd_f64_to_int((simd_f64)cells * power);
+
+        if (simd_any(
+                (simd_u32)(((simd_u64)(simd_f64_from_int(k) / power) ^ cells) |
+                           (k + DECIMAL_LIMIT) / (2 * DECIMAL_LIMIT)))) {
+            break;
+        }
+        simd_store(values + i, (simd_u32)k);
+    }
+    return i;
+}
+
 /* Works from the end, and returns how many values it has done there. */
 QRES_SIMD static size_t scan_subtract(int64_t *values, size_t count) {
     size_t end = count;
@@ -126,8 +150,11 @@ QRES_SIMD static size_t scan_leaps(const int64_t *values, size_t count,
     simd_u64 counts = {0};
     size_t i = 0;
 
+    /* Shifted by the limit, the small differences are one unsigned range. */
     for (; i + SCAN_LANES < count; i += SCAN_LANES) {
-        counts -= (simd_u64)(scan_abs(scan_steps(values + i + 1)) > limit);
+        counts -= (simd_u64)((simd_i64)(scan_steps(values + i + 1) +
+                                        (limit + ((uint64_t)1 << 63))) >
+                             qres_int64(2 * limit + ((uint64_t)1 << 63)));
     }
     *leaps = simd_sum((simd_u32)counts);
     return i;
@@ -204,13 +231,13 @@ value_bounds qres_scan_bounds(const int64_t *values, size_t count) {
     return (value_bounds){least, (uint64_t)most - (uint64_t)least};
 }
 
-int qres_scan_contains(const int64_t *values, size_t count, int64_t value) {
+size_t qres_scan_find(const int64_t *values, size_t count, int64_t value) {
     size_t i = SCAN_VECTORS(scan_others(values, count, (uint64_t)value));
 
     while (i < count && values[i] != value) {
         i++;
     }
-    return i < count;
+    return i;
 }
 
 size_t qres_scan_equal(const int64_t *values, size_t count, int64_t value) {
@@ -234,6 +261,21 @@ size_t qres_scan_edges(const int64_t *values, size_t count, int64_t usual,
         found += (values[i] != usual) != found % 2;
     }
     return found;
+}
+
+size_t qres_scan_decimals(int64_t *values, size_t count, unsigned places) {
+    const struct qres_decimal *decimal = qres_decimal_at(places);
+    size_t i = SCAN_FLOATS(scan_decimals(values, count, places));
+    int64_t k;
+
+    for (; i < count &&
+           qres_decimal_match64(decimal, qres_float64_unorder(values[i]), &k) ==
+               QRES_OK &&
+           (uint64_t)k + DECIMAL_LIMIT < 2 * DECIMAL_LIMIT;
+         i++) {
+        values[i] = k;
+    }
+    return i;
 }
 
 void qres_scan_subtract(int64_t *values, size_t count) {

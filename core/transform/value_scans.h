@@ -15,7 +15,13 @@ typedef struct {
 
 value_bounds qres_scan_bounds(const int64_t *values, size_t count);
 
-int qres_scan_contains(const int64_t *values, size_t count, int64_t value);
+/* Returns the index of the first value that equals `value`, or `count`. */
+size_t qres_scan_find(const int64_t *values, size_t count, int64_t value);
+
+static inline int qres_scan_contains(const int64_t *values, size_t count,
+                                     int64_t value) {
+    return qres_scan_find(values, count, value) < count;
+}
 
 size_t qres_scan_equal(const int64_t *values, size_t count, int64_t value);
 
@@ -24,10 +30,14 @@ size_t qres_scan_equal(const int64_t *values, size_t count, int64_t value);
 size_t qres_scan_edges(const int64_t *values, size_t count, int64_t usual,
                        uint16_t *edges);
 
+/* Replaces binary64 ordinals by the integers k that they are k / 10^places of.
+ * Stops at one that has none below 2^50, and returns how many it replaced. */
+size_t qres_scan_decimals(int64_t *values, size_t count, unsigned places);
+
 /* Subtracts its predecessor from each value but the first. */
 void qres_scan_subtract(int64_t *values, size_t count);
 
-/* Counts the wrapped differences that exceed `limit` in magnitude. */
+/* Counts the wrapped differences whose magnitude exceeds `limit` < 2^63. */
 size_t qres_scan_leaps(const int64_t *values, size_t count, uint64_t limit);
 
 /* Sums the difference_bits of neighbours. */

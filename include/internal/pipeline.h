@@ -35,17 +35,21 @@ qres_transform_decode_ordered(const struct qres_page_output *output,
  * Replaces the references and plans of all columns by those that a sample
  * shows: one key for the row group, linear predictors and formulas. `is_text`
  * is as for qres_transform_relate_with. context->work has
- * QRES_TRANSFORM_ENCODE_SIZE(row_count) bytes.
+ * QRES_TRANSFORM_ENCODE_SIZE(row_count) bytes, and context->page_work half of
+ * QRES_DIRECT_WORK_SIZE.
  */
 void qres_pipeline_relate(const struct qres_transform_table *table,
                           const struct effort *effort, const uint8_t *is_text,
                           const struct qres_transform_context *context);
 
-/* Appends the pipeline page of a column. `order` may be NULL. QRES_E_SPACE: it
- * does not fit. */
+/* Appends the pipeline page of a column. `order` may be NULL if its plan has
+ * no key. QRES_E_SPACE: it does not fit. */
 QRES_MUST_CHECK int
 qres_pipeline_encode(const struct qres_transform_input *input,
                      const struct effort *effort, struct key_order *order,
                      struct qres_writer *out);
+
+/* Estimates how many cells differ from their predecessors. */
+size_t qres_pipeline_changes(const int64_t *cells, size_t count);
 
 #endif

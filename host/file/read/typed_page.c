@@ -338,6 +338,27 @@ static int put_presence(const struct typed_slice *slice, const int64_t *cells,
     return result;
 }
 
+/* Returns the number of nulls. Visits only those, a byte of rows at a time. */
+static size_t mark_nulls(const struct typed_slice *slice, int64_t missing,
+                         int64_t *cells) {
+    uint64_t end = slice->first + slice->count;
+    size_t nulls = 0;
+
+    for (uint64_t first = slice->first / 8 * 8; first < end; first += 8) {
+        unsigned absent = slice->cells->present[first / 8] ^ 255u;
+
+        for (; absent != 0; absent &= absent - 1) {
+            uint64_t row = first + (unsigned)__builtin_ctz(absent);
+
+            if (row >= slice->first && row < end) {
+                cells[row - slice->first] = missing;
+                nulls++;
+            }
+        }
+    }
+    return nulls;
+}
+
 static int fill_numbers(const struct typed_storage *storage,
                         const struct typed_slice *slice, int64_t *cells,
                         struct qres_buffer *part) {
@@ -355,12 +376,8 @@ static int fill_numbers(const struct typed_storage *storage,
         count_nans(kind, cells, slice->count) != 0) {
         unify_nans(kind, cells, slice->count);
     }
-    for (uint32_t i = 0; slice->cells->present != NULL && i < slice->count;
-         i++) {
-        if (!batch_is_present(slice->cells, slice->first + i)) {
-            cells[i] = missing;
-            nulls++;
-        }
+    if (slice->cells->present != NULL) {
+        nulls = mark_nulls(slice, missing, cells);
     }
     for (uint32_t i = 0; storage->phase != 0 && i < slice->count; i++) {
         cells[i] = typed_phase_remove(cells[i], storage->phase);

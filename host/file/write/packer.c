@@ -420,6 +420,10 @@ static int code_samples(const struct pack_job *wanted,
     if (columns == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }
+    /* For arrays, lanes are faster to write and to read than a pipeline. */
+    if (job.level == QRES_LEVEL_STANDARD) {
+        job.level = QRES_LEVEL_ARCHIVE;
+    }
     for (uint32_t i = 0; i < samples->array.channels; i++) {
         columns[i].type = (uint8_t)samples->array.type;
         if (NATIVE_ONLY(job.tail != NULL)) {
