@@ -214,44 +214,21 @@ static int encode_quick_first(struct page *page,
 static int encode_coded(struct page *page, const struct qres_page_input *input,
                         const struct effort *effort, struct qres_writer *out,
                         uint8_t *method) {
-    unsigned given = page->side->choice.method;
-
     if (input->level == QRES_LEVEL_QUICK) {
         return qres_page_quick_encode(page, input->cells, out, method);
     }
     /* A quick page has no signal for other columns. */
     if (input->level == QRES_LEVEL_ARCHIVE && effort->quick_share != 0 &&
         input->links.signal == NULL && input->count >= effort->lanes_rows_min) {
-        if (given == QRES_METHOD_QUICK) {
-            return qres_page_quick_encode(page, input->cells, out, method);
-        }
-        if (given == 0) {
-            return encode_quick_first(page, input, effort, out, method);
-        }
+        return encode_quick_first(page, input, effort, out, method);
     }
     return qres_page_smallest_encode(page, input, effort, out, method);
 }
 
-static void record_choice(const struct page *page, unsigned head,
-                          unsigned level, struct page_choice *choice) {
-    unsigned method = head & PAGE_METHOD_MASK;
-
-    *choice = page->side->choice;
-    choice->method =
-        (uint8_t)(method == QRES_METHOD_LISTED ? QRES_METHOD_LANES : method);
-    choice->length_class = (uint8_t)page_length_class(page->count);
-    choice->level = (uint8_t)level;
-    choice->is_forward = (head & PAGE_IS_FORWARD) != 0;
-    choice->has_segments = page->segment_count != 0;
-    choice->has_taps = page->side->has_taps;
-}
-
 /* Without an effort, the page is raw or constant. */
-int qres_page_encode_chosen(const struct qres_page_input *input,
-                            const struct effort *effort,
-                            struct page_choice *choice, void *work,
-                            struct qres_writer *out,
-                            struct qres_page_summary *summary) {
+static int encode(const struct qres_page_input *input,
+                  const struct effort *effort, void *work,
+                  struct qres_writer *out, struct qres_page_summary *summary) {
     struct page state;
     int error;
 
@@ -263,9 +240,6 @@ int qres_page_encode_chosen(const struct qres_page_input *input,
         return QRES_E_ARG;
     }
     state.links = &input->links;
-    if (choice != NULL && page_choice_fits(choice, input->count)) {
-        state.side->choice = *choice;
-    }
     memset(summary, 0, sizeof *summary);
     if (is_constant(input->cells, input->count)) {
         summary->method = QRES_METHOD_CONSTANT;
@@ -291,9 +265,6 @@ int qres_page_encode_chosen(const struct qres_page_input *input,
     QRES_ASSERT(error != QRES_OK ||
                 out->position <= input->count * state.width + 1);
     give_signal(&state, summary->method);
-    if (choice != NULL && error == QRES_OK) {
-        record_choice(&state, out->data[0], input->level, choice);
-    }
     summary->size = out->position;
     summary->missing = (uint32_t)state.missing;
     summary->escapes = (uint32_t)(state.escapes + state.added_count);
@@ -307,7 +278,7 @@ int qres_page_encode_with(const struct qres_page_input *input,
     struct qres_writer out;
 
     qres_writer_init(&out, page, size);
-    return qres_page_encode_chosen(input, effort, NULL, work, &out, summary);
+    return encode(input, effort, work, &out, summary);
 }
 
 int qres_page_encode(const struct qres_page_input *input, void *work,

@@ -6,7 +6,7 @@
 #ifndef QRES_PAGE_H
 #define QRES_PAGE_H
 
-#include "internal/page_choice.h"
+#include "internal/effort.h"
 #include "qres/residual.h"
 
 #include "qres/codec.h"
@@ -78,10 +78,9 @@ struct page_side_info {
     const struct page_start *start; /* encoders: NULL if there is none */
     uint8_t has_taps;
     uint8_t has_fixed;
-    uint8_t omits_cells;       /* decoders: only the signal is needed */
-    struct page_choice choice; /* encoders: zeroed, or the method to use */
-    struct page_pace pace;     /* encoders: how RANGE did */
-    uint8_t *samples;          /* decoders: where cells go as well, or NULL */
+    uint8_t omits_cells;   /* decoders: only the signal is needed */
+    struct page_pace pace; /* encoders: how RANGE did */
+    uint8_t *samples;      /* decoders: where cells go as well, or NULL */
     size_t stride;
 };
 

@@ -210,35 +210,6 @@ static int try_forms(struct page *page, const struct qres_page_input *input,
     return found;
 }
 
-/* Encodes by the given method, if this page may have it. Methods that need a
- * survey or a dictionary are left to the search. */
-static int try_given(struct page *page, const int64_t *cells,
-                     enum qres_level level, size_t room,
-                     struct qres_writer *out) {
-    struct page_side_info *side = page->side;
-    const struct page_choice *given = &side->choice;
-    const struct form *form = forms;
-
-    while (form < forms + sizeof forms / sizeof *forms &&
-           form->method != given->method) {
-        form++;
-    }
-    if (form == forms + sizeof forms / sizeof *forms ||
-        form->place != PLACE_ANY || form->method == QRES_METHOD_SWIFT ||
-        level < form->level_min || level > form->level_max ||
-        given->has_segments) {
-        return 0;
-    }
-    if (form->method == QRES_METHOD_RANGE) {
-        side->has_fixed = given->is_forward && qres_page_forward_fit(page);
-        side->has_taps = page->column->reference_count != 0 &&
-                         (given->has_taps || !side->has_fixed);
-    } else if (given->is_forward) {
-        form = &curve;
-    }
-    return try_form(page, cells, form, room, out);
-}
-
 /* Whether a long page has segments in a few evenly spread windows. */
 static int shows_segments(struct page *page) {
     enum { WINDOW_COUNT = 4, WINDOW_SIZE = 512 };
@@ -279,11 +250,6 @@ int qres_page_smallest_encode(struct page *page,
         page->value_count < effort->lanes_rows_min) {
         level = QRES_LEVEL_EDGE;
     }
-    if (try_given(page, input->cells, level, room, out)) {
-        *method = page->side->choice.method;
-        return QRES_OK;
-    }
-    page->side->choice.lanes.is_known = 0;
     if (level == QRES_LEVEL_ARCHIVE &&
         try_form(page, input->cells, &curve, room, out)) {
         *method = QRES_METHOD_LANES;

@@ -125,11 +125,8 @@ static int encode(struct page *page, const int64_t *cells, int is_plain,
     qres_bit_writer_init(&bits, out->data + out->position,
                          out->size - out->position);
     qres_page_marks_put(page, cells, &bits);
-    out->error =
-        page->is_brief
-            ? qres_lanes_encode_chosen(&run, values, page->direct,
-                                       &page->side->choice.lanes, &bits)
-            : qres_lanes_encode(&run, values, page->direct, &bits);
+    out->error = (page->is_brief ? qres_lanes_encode_brief : qres_lanes_encode)(
+        &run, values, page->direct, &bits);
     out->position += bits.position;
     return out->error;
 }

@@ -9,7 +9,7 @@
 #ifndef QRES_LANE_STATE_H
 #define QRES_LANE_STATE_H
 
-#include "internal/predictor_choice.h"
+#include "qres/lanes.h"
 
 /* 0: the portable form, for tests. */
 #ifndef LANES_VECTORS
@@ -127,9 +127,8 @@ struct lanes {
     uint16_t frequencies[LANES_CONTEXTS][LANES_TOKENS];
     uint8_t rests[LANES_CONTEXTS]; /* the token that takes what is left */
     uint8_t is_brief;              /* search less */
-    struct predictor_choice given;
-    unsigned token_end; /* no token from here on occurs */
-    size_t estimate;    /* bytes of the tables and the residuals */
+    unsigned token_end;            /* no token from here on occurs */
+    size_t estimate;               /* bytes of the tables and the residuals */
 };
 _Static_assert(sizeof(struct lanes) / 8 <= QRES_LANES_SIZE / 8, "work size");
 

@@ -196,7 +196,7 @@ static void put_starts(const struct lanes *lanes,
     }
 }
 
-enum lanes_search { SEARCH_BRIEF = 1, SEARCH_CURVE = 2, SEARCH_GIVEN = 4 };
+enum lanes_search { SEARCH_BRIEF = 1, SEARCH_CURVE = 2 };
 
 static int encode(const struct qres_lanes_run *run, const int64_t *values,
                   unsigned search, struct lanes *lanes,
@@ -207,7 +207,6 @@ static int encode(const struct qres_lanes_run *run, const int64_t *values,
     QRES_ASSERT(run->count >= 1 && run->count <= QRES_LANES_ROWS_MAX);
     memset(&lanes->plan, 0, sizeof lanes->plan);
     lanes->is_brief = (search & SEARCH_BRIEF) != 0;
-    lanes->given.is_known = (search & SEARCH_GIVEN) != 0;
     lanes->plan.lane_bits = run->count < 4096 ? 0 : 1;
     set_size(lanes, run->count);
     error = find_leaps(lanes, values, run->count);
@@ -250,25 +249,6 @@ int qres_lanes_encode_brief(const struct qres_lanes_run *run,
                             const int64_t *values, void *work,
                             struct qres_bit_writer *bits) {
     return encode(run, values, SEARCH_BRIEF, work, bits);
-}
-
-int qres_lanes_encode_chosen(const struct qres_lanes_run *run,
-                             const int64_t *values, void *work,
-                             struct predictor_choice *choice,
-                             struct qres_bit_writer *bits) {
-    struct lanes *lanes = work;
-    int error;
-
-    lanes->given = *choice;
-    error = encode(run, values,
-                   SEARCH_BRIEF | (choice->is_known ? SEARCH_GIVEN : 0), lanes,
-                   bits);
-    if (error == QRES_OK) {
-        *choice = (struct predictor_choice){1, lanes->plan.predictor,
-                                            lanes->plan.rate,
-                                            lanes->favourite_count != 0};
-    }
-    return error;
 }
 
 int qres_lanes_encode_curve(const struct qres_lanes_run *run,

@@ -378,29 +378,6 @@ LANES_STAGE uint64_t code_with(struct lanes *lanes,
     return qres_lanes_code(lanes);
 }
 
-/* Encodes by the given predictor, without comparing it with others. */
-LANES_STAGE void code_as_given(struct lanes *lanes,
-                               const struct qres_lanes_run *run,
-                               const int64_t *values) {
-    size_t steps = TRIAL_VALUES / lanes->width;
-
-    lanes->plan.spread = 10;
-    lanes->plan.predictor = lanes->given.predictor;
-    if (lanes->plan.predictor == LANES_CENTER) {
-        lanes->plan.center = find_median(values, run->count);
-    } else if (lanes->plan.predictor == LANES_ADAPTIVE) {
-        fit_adaptive(lanes, run, values);
-        lanes->plan.rate = lanes->given.rate;
-    }
-    qres_lanes_predict(lanes, lanes->steps, lanes->residuals);
-    lanes->favourite_count = 0;
-    if (lanes->given.has_favourites) {
-        (void)qres_lanes_favourites_choose(
-            lanes, steps < lanes->steps ? steps : lanes->steps);
-    }
-    (void)qres_lanes_code(lanes);
-}
-
 void qres_lanes_choose(struct lanes *lanes, const struct qres_lanes_run *run,
                        const int64_t *values) {
     struct lanes_plan best;
@@ -409,11 +386,6 @@ void qres_lanes_choose(struct lanes *lanes, const struct qres_lanes_run *run,
     uint64_t bits;
 
     lanes->plan.mantissa = 2;
-    if (lanes->given.is_known && (lanes->given.predictor != LANES_ADAPTIVE ||
-                                  run->count >= FILTER_ROWS_MIN)) {
-        code_as_given(lanes, run, values);
-        return;
-    }
     last = lanes->plan;
     last.predictor = LANES_LAST;
     choose_predictor(lanes, run, values);

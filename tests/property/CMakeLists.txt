@@ -255,11 +255,6 @@ qres_test(property.array_layouts GROUP main
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/array_layouts.py
           $<TARGET_FILE:qres>)
 
-# The plans of other files change nothing but compressed bytes.
-qres_test(property.shared_plans GROUP extended
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/shared_plans.py
-          $<TARGET_FILE:qres> 2)
-
 # Error bounds, as a user checks them.
 set(error_bounds ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/error_bounds.py $<TARGET_FILE:qres>)

@@ -20,7 +20,6 @@
 #define qres_lanes_encode_curve       portable_encode_curve
 #define qres_lanes_encode_brief       portable_encode_brief
 #define qres_lanes_encode_curve_brief portable_encode_curve_brief
-#define qres_lanes_encode_chosen      portable_encode_chosen
 #define qres_lanes_decode             portable_decode
 #define qres_lanes_decode_curve       portable_decode_curve
 #define qres_lanes_arrange_references portable_arrange_references
@@ -70,7 +69,6 @@ void portable_choose_best(struct lanes *lanes, const struct qres_lanes_run *run,
 #undef qres_lanes_encode
 #undef qres_lanes_encode_curve
 #undef qres_lanes_encode_brief
-#undef qres_lanes_encode_chosen
 #undef qres_lanes_encode_curve_brief
 #undef qres_lanes_decode
 #undef qres_lanes_decode_curve

@@ -285,7 +285,7 @@ static void test_stale_record_is_ignored(void **state) {
     expect_schema(NULL, text_rows + 8, true);
     assert_int_equal(verify_file(NULL), QRES_OK);
     /* Compaction writes a new one. */
-    assert_int_equal(archive_pack(path, NULL, &gain, &fault), QRES_OK);
+    assert_int_equal(archive_pack(path, &gain, &fault), QRES_OK);
     assert_true(has_record());
     expect_schema(NULL, text_rows + 8, true);
     assert_int_equal(verify_file(NULL), QRES_OK);

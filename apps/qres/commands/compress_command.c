@@ -359,7 +359,6 @@ static int compress_one(struct task *task, struct fault *fault) {
         check_existing_output(task);
     }
     RETURN_IF_ERROR(result);
-    RETURN_IF_ERROR(fault_code(fault, plan_use_take(&task->plan, job)));
     find_scope(task);
     return pack_task(task, fault);
 }

@@ -190,9 +190,7 @@ static void start_task(struct task *task, const struct options *options,
                           .joined = run->joined,
                           .written = &run->written,
                           .is_early = is_early};
-    plan_use_begin(&task->plan, run->plans, item);
     task->result = run->write(task, &task->fault);
-    plan_use_end(&task->plan, task->result == QRES_OK);
     task->is_early = false;
 }
 
@@ -207,10 +205,6 @@ static void prepare_task(const struct options *options, struct work_item *item,
     struct task *task = malloc(sizeof *task);
 
     if (task == NULL) {
-        struct plan_use none;
-
-        plan_use_begin(&none, ((struct task_run *)context)->plans, item);
-        plan_use_end(&none, false);
         return;
     }
     item->prepared = task;
@@ -241,7 +235,6 @@ int claim_output_log(struct task *task, struct fault *fault) {
 static bool confirm_task(struct task *task, enum command_id command) {
     return !task_has_written(task, task->path) &&
            !task_has_written(task, task->out_name) &&
-           plan_use_confirm(&task->plan) &&
            (command != COMMAND_COMPRESS ||
             claim_output_log(task, &task->fault) == QRES_OK);
 }
@@ -340,16 +333,11 @@ enum exit_code task_run_all(const struct options *options,
         return say_usage(NULL, "-o requires a single input; to combine several "
                                "tables, use `qres compress --join`");
     }
-    if (run->command == COMMAND_COMPRESS &&
-        (options->recursive || options->operand_count > 1)) {
-        run->plans = plan_history_open();
-    }
     dialect_memo_open(&run->dialects);
     source_memo_open(&run->sources, options->recursive);
     worst = work_list_run(options, run->command, prepare_task, run_task, run);
     source_memo_close(&run->sources);
     dialect_memo_close(&run->dialects);
-    plan_history_close(run->plans);
     name_table_free(&run->written);
     return worst;
 }

@@ -15,7 +15,6 @@
 #include "file_wal.h"
 #include "joining.h"
 #include "options.h"
-#include "plan_history.h"
 #include "progress_bar.h"
 #include "work_list.h"
 
@@ -41,7 +40,6 @@ struct task {
     int result;                  /* of writing the temporary file */
     struct compress_job job;     /* compress */
     struct pack_counts counts;   /* compress */
-    struct plan_use plan;        /* compress */
     struct dialect_scope scope;  /* compress */
     enum qres_form origin;       /* decompress */
     struct qres_prior prior;     /* --prior; or zeroed */
@@ -67,7 +65,6 @@ struct task_run {
     struct name_table written;
     struct dialect_memo dialects;
     struct source_memo sources;
-    struct plan_history *plans; /* compress, with several files; or NULL */
     char *unsynced; /* an output whose directory awaits its sync; or NULL */
 };
 

@@ -314,7 +314,6 @@ int directory_open_part(struct directory_merge *task, struct merge_share *share,
         .share = share};
 
     share->members = task->members.items;
-    share->plan = &merge->plan;
     share->series = merge->series;
     share->date_orders = task->routes.date_orders;
     task->paths.count = task->members.count = 0;

@@ -187,9 +187,7 @@ static int configure_writer(struct merge_job *merge) {
         .level = QRES_LEVEL_STANDARD,
         .group = request->group_rows,
         .crew = qres_threads_crew(merge->threads),
-        .format = QRES_FORMAT_NEWEST,
-        .plan = merge_share_of(merge)->plan != NULL ? request->share->plan
-                                                    : &merge->plan};
+        .format = QRES_FORMAT_NEWEST};
     if (request->retyped_count != 0 || request->note != NULL) {
         RETURN_IF_ERROR(keep_append_level(merge));
     } else if (format == QRES_FORMAT_QUICK && !merge->first->is_converted) {
@@ -531,7 +529,6 @@ void merge_close(struct merge_job *merge) {
         return;
     }
     row_queue_free(&merge->rows);
-    table_plan_free(&merge->plan);
     qres_threads_close(merge->threads);
     qres_file_close(merge->first);
     output_close(&merge->out);

@@ -67,10 +67,9 @@ struct merge_share {
                        const struct merge_row *row);
     void *context;
     const struct qres_buffer
-        *sources;            /* the note of a compacted file; or NULL */
-    struct table_plan *plan; /* of the directory; or NULL */
-    uint32_t number;         /* of the target, from 1 */
-    unsigned date_orders;    /* of the directory, a bit each */
+        *sources;         /* the note of a compacted file; or NULL */
+    uint32_t number;      /* of the target, from 1 */
+    unsigned date_orders; /* of the directory, a bit each */
 };
 
 /* The row groups of the first input. Zeroed: all are encoded again. */
@@ -100,9 +99,8 @@ struct merge_job {
     bool is_in_place;     /* the target is an input */
     struct output out;
     struct qres_threads *threads;
-    struct pack_job pack;   /* output, level, threads and progress */
-    struct table_plan plan; /* of the last run or part that was encoded */
-    struct row_queue rows;  /* see merge_select_rows */
+    struct pack_job pack;  /* output, level, threads and progress */
+    struct row_queue rows; /* see merge_select_rows */
     struct merge_groups groups;
     struct merge_series *series; /* `own_series`, or that of the share */
     struct merge_series own_series;

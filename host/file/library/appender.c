@@ -246,11 +246,6 @@ static int check_fit(struct qres_appender *appender, struct fault *fault) {
 
 /* ---- the plan ----------------------------------------------------------- */
 
-void appender_share_plan(struct qres_appender *appender,
-                         struct table_plan *plan) {
-    appender->wish.plan = plan;
-}
-
 static int check_later(const uint64_t *later, size_t count,
                        struct fault *fault) {
     for (size_t i = 0; i < count; i++) {

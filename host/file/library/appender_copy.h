@@ -11,7 +11,6 @@
 struct ArrowArrayStream;
 struct fault;
 struct file_growth;
-struct table_plan;
 
 typedef int append_check(struct file_growth *growth, struct fault *fault);
 
@@ -32,9 +31,6 @@ void appender_keep_bound(struct qres_appender *appender, uint32_t column,
                          double bound);
 /* Announces the rows of a new file, so that the last ones need no copy. */
 void appender_expect_rows(struct qres_appender *appender, uint64_t count);
-/* Sets the `plan` of its pack jobs, which must outlive the appender. */
-void appender_share_plan(struct qres_appender *appender,
-                         struct table_plan *plan);
 /* Sets the `check` of its pack jobs, and its context. */
 void appender_check_with(struct qres_appender *appender, append_check *check,
                          void *context);

@@ -19,7 +19,6 @@ struct batch_schema;
 struct input;
 struct output;
 struct pack_job;
-struct table_plan;
 
 /* ==== Appended chunks (grow.c) ============================================ */
 
@@ -206,7 +205,7 @@ int fold_rows(const char *path, struct row_tail *tail,
 int fold_recover(const char *path, struct row_tail *tail,
                  const struct pack_job *wish, struct fault *fault);
 /* The same for a file whose tail is not open. Never waits. */
-int fold_left(const char *path, struct table_plan *plan, struct fault *fault);
+int fold_left(const char *path, struct fault *fault);
 /*
  * As row_tail_await, and also waits for a running append or merge. The file
  * then stays as it is until the tail is closed.

@@ -265,13 +265,12 @@ int fold_secure(const char *path, struct fault *fault) {
     return fault->result;
 }
 
-int fold_left(const char *path, struct table_plan *plan, struct fault *fault) {
-    const struct pack_job wish = {.level = default_wish.level, .plan = plan};
+int fold_left(const char *path, struct fault *fault) {
     struct row_tail tail;
     int result = row_tail_try_claim(&tail, path, fault);
 
     if (result == QRES_OK) {
-        result = fold_recover(path, &tail, &wish, fault);
+        result = fold_recover(path, &tail, &default_wish, fault);
     }
     row_tail_close(&tail);
     return result;

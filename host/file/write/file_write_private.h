@@ -409,8 +409,7 @@ struct table_check {
 };
 
 /*
- * Packs the dialect to check->packed and unpacks it to check->dialect, unless
- * both come from an earlier check of the same dialect.
+ * Packs the dialect to check->packed and unpacks it to check->dialect.
  * QRES_E_STATE if the head does not come back.
  */
 QRES_MUST_CHECK int table_check_open(struct table_check *check,

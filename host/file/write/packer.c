@@ -22,18 +22,6 @@
 /* A group's pages must fit a chunk that any reader takes. */
 #define GROUP_BYTES_MAX ((size_t)30 << 20)
 
-/* ---- plans -------------------------------------------------------------- */
-
-int table_plan_copy(struct table_plan *copy, const struct table_plan *plan) {
-    RETURN_IF_ERROR(qres_dialect_copy(&copy->dialect, &plan->dialect));
-    return qres_buffer_put(&copy->packed, plan->packed.data, plan->packed.size);
-}
-
-void table_plan_free(struct table_plan *plan) {
-    qres_dialect_free(&plan->dialect);
-    qres_buffer_free(&plan->packed);
-}
-
 /* ---- what all kinds share ----------------------------------------------- */
 
 int pack_read(const struct pack_job *job, struct pack_counts *counts, void *out,

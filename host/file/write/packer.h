@@ -92,21 +92,6 @@ struct pack_kept {
     struct qres_cell fields_note; /* payload of that META chunk; or empty */
 };
 
-/*
- * What one table leaves to a similar one, to spare it the search. Zeroed is
- * empty. Any plan suits any table, and changes only the compressed bytes: the
- * header row and the formats of cells decide names, types and times, so they
- * are always detected.
- */
-struct table_plan {
-    struct qres_dialect dialect; /* as `packed` has unpacked */
-    struct qres_buffer packed;   /* reused only for the same dialect */
-};
-
-/* `copy` must be empty. Returns 0 or QRES_E_MEMORY. */
-int table_plan_copy(struct table_plan *copy, const struct table_plan *plan);
-void table_plan_free(struct table_plan *plan);
-
 struct pack_job {
     struct input *in;
     const struct input *spooled; /* the pipe that `in` is a copy of; or NULL */
@@ -146,7 +131,6 @@ struct pack_job {
     const struct pack_kept *kept; /* or NULL */
     const double *kept_bounds;    /* [columns] of copied values; or NULL */
     const struct format_entry *imported; /* reads the input; or NULL */
-    struct table_plan *plan; /* applied, and renewed at the end; or NULL */
     /* May refuse the chunks before fold_rows appends them; or NULL. */
     int (*check)(struct file_growth *growth, struct fault *fault);
     void *check_context; /* becomes that of the growth */

@@ -33,27 +33,11 @@ static int expect_end(struct table_check *check) {
     return result == QRES_OK && check->left != 0 ? QRES_E_STATE : result;
 }
 
-/* Compares what qres_dialect_pack stores. */
-static bool is_same_dialect(const struct qres_dialect *a,
-                            const struct qres_dialect *b) {
-    return a->columns == b->columns && a->separator == b->separator &&
-           a->crlf == b->crlf && a->header == b->header &&
-           a->quotes_strings == b->quotes_strings &&
-           a->header_from == b->header_from &&
-           qres_cell_same(qres_buffer_view(&a->head),
-                          qres_buffer_view(&b->head));
-}
-
 int table_check_open(struct table_check *check,
                      const struct qres_dialect *dialect) {
-    if (!NATIVE_ONLY(check->packed.size != 0 &&
-                     is_same_dialect(&check->dialect, dialect))) {
-        qres_dialect_free(&check->dialect);
-        check->packed.size = 0;
-        RETURN_IF_ERROR(qres_dialect_pack(dialect, &check->packed));
-        RETURN_IF_ERROR(qres_dialect_unpack(&check->dialect, check->packed.data,
-                                            check->packed.size));
-    }
+    RETURN_IF_ERROR(qres_dialect_pack(dialect, &check->packed));
+    RETURN_IF_ERROR(qres_dialect_unpack(&check->dialect, check->packed.data,
+                                        check->packed.size));
     RETURN_IF_ERROR(qres_table_group_open(&check->group, dialect->columns));
     RETURN_IF_ERROR(qres_table_decoder_open(&check->decoder, &check->dialect,
                                             compare, check));

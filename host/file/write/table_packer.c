@@ -314,44 +314,31 @@ static int remix_text(struct table_packer *table,
                              &table->head, is_mixed);
 }
 
-/* Opens the check, which packs the dialect or accepts that of the plan. */
+/* Opens the check, which packs the dialect for the table's note. */
 static int note_dialect(struct table_packer *table) {
     const struct pack_job *job = table->job;
-    struct qres_buffer *packed = &table->check.packed;
-    struct table_plan *plan = job->plan;
+    const struct qres_buffer *packed = &table->check.packed;
 
     table->check.is_off = job->no_check;
     table->check.crew = job->crew;
     table->check.trusts_parser =
         qres_effort_from_level(job->level)->trusts_parser;
-    if (NATIVE_ONLY(plan != NULL)) {
-        table->check.dialect = plan->dialect;
-        *packed = plan->packed;
-        *plan = (struct table_plan){0};
-    }
     RETURN_IF_ERROR(table_check_open(&table->check, table->dialect));
-    RETURN_IF_ERROR(qres_buffer_put(&table->head, packed->data, packed->size));
-    if (NATIVE_ONLY(plan != NULL)) {
-        RETURN_IF_ERROR(
-            qres_dialect_copy(&plan->dialect, &table->check.dialect));
-        plan->packed = *packed;
-        *packed = (struct qres_buffer){0};
-    }
-    return QRES_OK;
+    return qres_buffer_put(&table->head, packed->data, packed->size);
 }
 
 /*
- * Sizes the encoder for the only row group; see fit_group in packer.c. The
- * encoder treats a row group below a quarter of its capacity as short, so that
- * much stays. Strings and escapes need far less than eight times their text.
+ * Sizes the encoder for the only row group; see fit_group in packer.c. Strings
+ * and escapes need far less than eight times their text.
  */
 static void fit_only_text_group(struct pack_job *job,
                                 const struct qres_table_group *group,
                                 struct qres_encoder_config *config) {
-    uint32_t rows = 4 * (group->rows + 1);
     size_t blob_size = 8 * group->text_size + 1024 * (group->columns + 1u);
 
-    job->group = rows < job->group ? rows : job->group;
+    if (group->rows < job->group) {
+        job->group = group->rows + 1;
+    }
     config->blob_max = blob_size < BLOB_MAX ? blob_size : BLOB_MAX;
 }
 

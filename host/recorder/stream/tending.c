@@ -203,7 +203,6 @@ void tending_free(struct tending *tending) {
 static void pack_stream(const char *state, const char *stream,
                         const char *last_day) {
     struct archive_list list;
-    struct table_plan plan = {0};
     struct fault fault = {0};
 
     if (archive_list(&list, state, stream, "0000-00-00", last_day, &fault) !=
@@ -214,7 +213,7 @@ static void pack_stream(const char *state, const char *stream,
         struct archive_gain gain = {0, 0};
 
         fault = (struct fault){0};
-        if (archive_pack(list.paths[i], &plan, &gain, &fault) != QRES_OK) {
+        if (archive_pack(list.paths[i], &gain, &fault) != QRES_OK) {
             news("%s: not compacted: %s; its rows are kept, and compaction "
                  "will be retried",
                  list.paths[i], fault.reason);
@@ -225,7 +224,6 @@ static void pack_stream(const char *state, const char *stream,
                          (unsigned long long)gain.after);
         }
     }
-    table_plan_free(&plan);
     archive_list_free(&list);
 }
 
@@ -253,11 +251,9 @@ static void compact_days(const struct upkeep *upkeep, const char *stream) {
 
 static void compact_series(const struct upkeep *upkeep, const char *stream) {
     const struct settings *settings = upkeep->settings;
-    struct table_plan plan = {0};
     struct series_compaction compaction = {.now_s = wall_clock_s(),
                                            .keep_days = settings->keep_days,
-                                           .keep_size = settings->keep_size,
-                                           .plan = &plan};
+                                           .keep_size = settings->keep_size};
     struct fault fault = {0};
 
     /*
@@ -276,7 +272,6 @@ static void compact_series(const struct upkeep *upkeep, const char *stream) {
              "compaction will be retried",
              stream, fault.reason);
     }
-    table_plan_free(&plan);
     /* The report lists the user's streams, like every other listing. */
     if (compaction.after != 0 && strcmp(stream, ALERT_STREAM) != 0) {
         (void)printf("%s: compacted series from %llu to %llu bytes\n", stream,

@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "append_job.h"
-#include "appender_copy.h"
 #include "day_files.h"
 #include "directories.h"
 #include "open_file.h"
@@ -80,8 +79,7 @@ static int make_like(const char *next, const struct stat *before,
 
 /* All rows of `path` in a new file, which is on the disk then. */
 static int copy(const char *path, const char *next, const char *level,
-                struct table_plan *shared, const struct stat *before,
-                struct fault *fault) {
+                const struct stat *before, struct fault *fault) {
     const struct qres_plan plan = {.mode = QRES_REPLACE, .level = level};
     struct qres_appender *made = NULL;
     struct qres_error error = {0};
@@ -96,7 +94,6 @@ static int copy(const char *path, const char *next, const char *level,
     }
     if (result == QRES_OK) {
         file->omits_rows = true; /* line noise must not stop a repack */
-        appender_share_plan(made, shared);
         result = qres_appender_file(made, file, NULL, &error);
     }
     if (result == QRES_OK) {
@@ -155,15 +152,13 @@ void archive_code_left(const char *state, const char *stream,
         struct fault of_file = {0};
 
         day_manifest_settle(list.paths[i]);
-        (void)fold_left(list.paths[i], NULL,
-                        &of_file); /* readers know its rows */
+        (void)fold_left(list.paths[i], &of_file); /* readers know its rows */
     }
     archive_list_free(&list);
 }
 
 static int compact_file(const char *path, const char *next,
-                        struct table_plan *plan, struct archive_gain *gain,
-                        struct fault *fault) {
+                        struct archive_gain *gain, struct fault *fault) {
     /* Floats of many digits take more room in the lanes of the first. */
     static const char *const levels[] = {"archive", "edge"};
     struct stat before;
@@ -174,8 +169,7 @@ static int compact_file(const char *path, const char *next,
         return fault_system(fault, "cannot read");
     }
     do {
-        RETURN_IF_ERROR(copy(path, next, levels[level],
-                             level == 0 ? plan : NULL, &before, fault));
+        RETURN_IF_ERROR(copy(path, next, levels[level], &before, fault));
         if (stat(next, &after) != 0) {
             return fault_system(fault, "cannot find the compacted file");
         }
@@ -186,19 +180,19 @@ static int compact_file(const char *path, const char *next,
     return QRES_OK;
 }
 
-int archive_pack(const char *path, struct table_plan *plan,
-                 struct archive_gain *gain, struct fault *fault) {
+int archive_pack(const char *path, struct archive_gain *gain,
+                 struct fault *fault) {
     const char *next = STATE_PATH("%s~", path);
     bool is_worth = false;
     int result;
 
     day_manifest_settle(path);
-    result = fold_left(path, plan, fault);
+    result = fold_left(path, fault);
     if (result == QRES_E_IO) {
         *fault = (struct fault){0}; /* a recorder has it: another time */
     } else if (result == QRES_OK && access(path, F_OK) == 0 &&
                look(path, &is_worth, fault) == QRES_OK && is_worth) {
-        (void)compact_file(path, next, plan, gain, fault);
+        (void)compact_file(path, next, gain, fault);
         (void)unlink(next);
     }
     return fault->result;

@@ -43,8 +43,6 @@ struct archive_gain {
     uint64_t after;  /* 0: nothing was done */
 };
 
-struct table_plan;
-
 struct archive {
     archive_coder *coder;    /* the caller sets it */
     char *folder;            /* of the stream */
@@ -134,10 +132,10 @@ void archive_close(struct archive *archive);
 /*
  * Codes what waits beside a file, and the file anew in large groups if it has
  * many small ones, unless somebody records to it. A kill at any moment leaves
- * the old file or the new one. `plan` is as in struct pack_job.
+ * the old file or the new one.
  */
-int archive_pack(const char *path, struct table_plan *plan,
-                 struct archive_gain *gain, struct fault *fault);
+int archive_pack(const char *path, struct archive_gain *gain,
+                 struct fault *fault);
 
 /* Codes the rows that wait beside files which nobody records to. */
 void archive_code_left(const char *state, const char *stream,

@@ -327,8 +327,7 @@ static int write_merged(struct merge *merge, struct series_compaction *totals,
         result = summary_add_summary(&outline, &sources.readers[i].summary);
     }
     if (result == QRES_OK) {
-        result = segment_write(merge->list, &joined, &sources, &outline,
-                               totals->plan, fault);
+        result = segment_write(merge->list, &joined, &sources, &outline, fault);
     }
     summary_free(&outline);
     RETURN_IF_ERROR(fault_code(fault, result));

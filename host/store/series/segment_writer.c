@@ -501,18 +501,12 @@ int segment_write_file(const char *path, const struct series_sources *sources,
 
 int segment_write(const struct segment_list *list, struct segment *segment,
                   const struct series_sources *sources,
-                  const struct segment_summary *outline,
-                  struct table_plan *plan, struct fault *fault) {
+                  const struct segment_summary *outline, struct fault *fault) {
     char *path = segment_path(list, segment);
-    struct segment_writer *writer = NULL;
+    int result = path == NULL ? fault_memory(fault)
+                              : segment_write_file(path, sources, outline,
+                                                   &segment->size, fault);
 
-    if (path == NULL) {
-        (void)fault_memory(fault);
-    } else if (segment_writer_open(&writer, path, outline, fault) == QRES_OK) {
-        writer->packer.job.plan = plan;
-        copy_sources(writer, sources, outline, &segment->size, fault);
-    }
-    segment_writer_close(writer);
     free(path);
-    return fault->result;
+    return result;
 }

@@ -112,7 +112,7 @@ static int stage_segment(const struct checkpoint *work, struct segment *segment,
     }
     if (stream == NULL) {
         return segment_write(work->list, segment, &sources, &rows->summary,
-                             NULL, fault);
+                             fault);
     }
     RETURN_IF_ERROR(fault_code(fault, ARRAY_RESERVE(&stream->segments, 1)));
     staged.path = segment_path(work->list, segment);

@@ -84,11 +84,10 @@ int series_store_logged(const struct segment_list *list,
 /* The limits of retention, which a merged segment must not outlive by much. */
 struct series_compaction {
     int64_t now_s;
-    unsigned keep_days;      /* 0: no limit */
-    uint64_t keep_size;      /* 0: no limit */
-    uint64_t before;         /* out: bytes of the segments that were merged */
-    uint64_t after;          /* out: bytes of those that replace them */
-    struct table_plan *plan; /* passes from merge to merge; or NULL */
+    unsigned keep_days; /* 0: no limit */
+    uint64_t keep_size; /* 0: no limit */
+    uint64_t before;    /* out: bytes of the segments that were merged */
+    uint64_t after;     /* out: bytes of those that replace them */
 };
 
 /* Merges segments. A crash leaves either the old ones or the new one. */

@@ -239,17 +239,14 @@ int segment_merge_recent(const char *state, const char *stream,
 
 /* ==== Segment writer (segment_writer.c) =================================== */
 
-struct table_plan;
-
 /* The same, but ends with output_stage() unless `temporary` is NULL. */
 int segment_stage_file(const char *path, const struct series_sources *sources,
                        const struct segment_summary *outline, uint64_t *size,
                        char **temporary, struct fault *fault);
-/* Writes them as `segment`, whose size it sets. `plan`: see struct pack_job. */
+/* Writes them as `segment`, whose size it sets. */
 int segment_write(const struct segment_list *list, struct segment *segment,
                   const struct series_sources *sources,
-                  const struct segment_summary *outline,
-                  struct table_plan *plan, struct fault *fault);
+                  const struct segment_summary *outline, struct fault *fault);
 
 /* ==== Series table (series_table.c) ======================================= */
 
