@@ -17,7 +17,7 @@ struct bench_level {
 };
 extern const struct bench_level bench_levels[];
 extern const size_t bench_level_count;
-#define BENCH_LEVELS_MAX 5
+#define BENCH_LEVELS_MAX 6
 
 /*
  * Codes rows through pack(), decodes each column to an array of its own, which

@@ -21,6 +21,8 @@ const struct bench_level bench_levels[] = {
     {QRES_LEVEL_STANDARD, "qres level 5", "qres standard"},
 };
 const size_t bench_level_count = sizeof bench_levels / sizeof bench_levels[0];
+_Static_assert(sizeof bench_levels / sizeof *bench_levels <= BENCH_LEVELS_MAX,
+               "results have room for each level");
 
 void figures_add(struct figures *sum, const struct figures *more) {
     sum->raw += more->raw;
