@@ -353,7 +353,9 @@ static int begin_chunks(struct typed_packer *packer,
         fit_only_group(packer, rows, &config);
     }
     if (packer->job.tail == NULL) {
-        packer->job.format = QRES_FORMAT_NEWEST;
+        if (packer->job.format == 0) {
+            packer->job.format = QRES_FORMAT_NEWEST;
+        }
         packer->work.forms.allows_series = packer->work.forms.has_series;
         config.needs = packer->work.forms.has_series ? QRES_FORMAT_TRANSFORMS
                                                      : TYPED_FORMAT;
