@@ -135,7 +135,7 @@ static const struct cli_option option_table[] = {
 
     /* Compression */
     {"level", "LEVEL", LEVEL_CHOICES,
-     LEVEL_HELP "The default is standard, or quick if FILE uses it",
+     LEVEL_HELP "The default is standard, or archive or quick if FILE uses it",
      FIELD(level), KNOWN_BY(MERGE), 0, OPTION_CHOICE},
     {"level", "LEVEL", LEVEL_CHOICES,
      LEVEL_HELP "The default is standard, or edge with --prior", FIELD(level),

@@ -146,6 +146,60 @@ static void threads_encode_gathered_rows_alike(void **state) {
     (void)remove_path(state);
 }
 
+/* Appends rows of noise, at `level` or at that of the file. */
+static void write_noise(uint64_t mode, const char *level, uint64_t count) {
+    const struct qres_field field = {.name = "v", .kind = QRES_I64};
+    const struct qres_plan plan = {&field, 1, mode, .level = level};
+    static int64_t values[3000];
+    const struct qres_cells cells = {.values = values};
+    struct qres_appender *appender = NULL;
+    uint32_t seed = 1;
+
+    for (size_t i = 0; i < count; i++) {
+        seed = seed * 1103515245 + 12345;
+        values[i] = (int64_t)(i * i / 7 + (seed >> 28));
+    }
+    assert_int_equal(qres_appender_open(&appender, path, &plan, NULL, NULL),
+                     QRES_OK);
+    assert_int_equal(qres_appender_push(appender, &cells, count, NULL),
+                     QRES_OK);
+    assert_int_equal(qres_appender_finish(appender, NULL), QRES_OK);
+    qres_appender_close(appender);
+}
+
+/* The file after a short and a long append at `appended`. */
+static size_t write_thrice(const char *level, const char *appended,
+                           uint8_t *bytes, size_t size) {
+    FILE *file;
+
+    write_noise(QRES_REPLACE, level, 3000);
+    write_noise(QRES_APPEND, appended, 1);
+    write_noise(QRES_APPEND, appended, 3000);
+    file = fopen(path, "rb");
+    assert_non_null(file);
+    size = fread(bytes, 1, size, file);
+    (void)fclose(file);
+    return size;
+}
+
+static void appenders_continue_at_the_level_of_the_file(void **state) {
+    static const char *const levels[] = {"standard", "archive"};
+    static uint8_t bytes[2][1 << 16];
+
+    (void)make_path(state);
+    for (size_t i = 0; i < 2; i++) {
+        size_t size = write_thrice(levels[i], NULL, bytes[0], sizeof bytes[0]);
+
+        assert_in_range(size, 8, sizeof bytes[0] - 1);
+        assert_memory_equal(bytes[0] + 6, "\1\5", 2);
+        assert_int_equal(
+            write_thrice(levels[i], levels[i], bytes[1], sizeof bytes[1]),
+            size);
+        assert_memory_equal(bytes[0], bytes[1], size);
+    }
+    (void)remove_path(state);
+}
+
 int main(void) {
     static struct rows rows;
 
@@ -153,6 +207,7 @@ int main(void) {
     ROWS_TEST(&rows, a_later_time_column_is_reported);
     ROWS_TEST(&rows, invalid_arguments_are_refused);
     ROWS_TEST(&rows, threads_encode_gathered_rows_alike);
+    ROWS_TEST(&rows, appenders_continue_at_the_level_of_the_file);
     /* A second writer is expected to fail. */
     (void)setenv("QRES_LOCK_WAIT", "0", 1);
     return rows_run("host_merge", &rows);

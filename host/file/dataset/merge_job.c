@@ -169,6 +169,35 @@ static int keep_append_level(struct merge_job *merge) {
     return result;
 }
 
+/* `format` is that of the first input. */
+static int choose_merged_level(struct merge_job *merge, unsigned format) {
+    const struct merge_request *request = &merge->request;
+    struct pack_job *pack = &merge->pack;
+    bool keeps_level = request->retyped_count != 0 || request->note != NULL;
+    /* An append must not make the file require a reader of pipeline pages. */
+    bool keeps_methods = format < QRES_FORMAT_PIPELINE &&
+                         (keeps_level || request->adds_columns_only);
+    uint8_t usual = keeps_methods ? QRES_LEVEL_ARCHIVE : QRES_LEVEL_STANDARD;
+
+    pack->level = usual;
+    if (request->plan.level != NULL) {
+        RETURN_IF_ERROR(
+            level_choose(request->plan.level, &pack->level, &merge->fault));
+    } else if (keeps_level ||
+               (format >= QRES_FORMAT_QUICK && !merge->first->is_converted)) {
+        RETURN_IF_ERROR(keep_append_level(merge));
+        /* In format 1.4, archive was the default and not a choice. */
+        if (!keeps_level && format == QRES_FORMAT_QUICK &&
+            pack->level != QRES_LEVEL_QUICK) {
+            pack->level = usual;
+        }
+    }
+    if (keeps_methods && pack->level != QRES_LEVEL_STANDARD) {
+        pack->format = QRES_FORMAT_QUICK;
+    }
+    return QRES_OK;
+}
+
 static int configure_writer(struct merge_job *merge) {
     const struct merge_request *request = &merge->request;
     uint64_t budget = request->options.memory_max / 4;
@@ -184,22 +213,10 @@ static int configure_writer(struct merge_job *merge) {
     merge->pack = (struct pack_job){
         .out = &merge->out,
         .progress = {request->options.progress, request->options.context},
-        .level = QRES_LEVEL_STANDARD,
         .group = request->group_rows,
         .crew = qres_threads_crew(merge->threads),
         .format = QRES_FORMAT_NEWEST};
-    if (request->retyped_count != 0 || request->note != NULL) {
-        RETURN_IF_ERROR(keep_append_level(merge));
-    } else if (format == QRES_FORMAT_QUICK && !merge->first->is_converted) {
-        RETURN_IF_ERROR(keep_append_level(merge));
-        if (merge->pack.level != QRES_LEVEL_QUICK) {
-            merge->pack.level = QRES_LEVEL_STANDARD;
-        }
-    }
-    return request->plan.level == NULL
-               ? QRES_OK
-               : level_choose(request->plan.level, &merge->pack.level,
-                              &merge->fault);
+    return choose_merged_level(merge, format);
 }
 
 /* ---- the target --------------------------------------------------------- */

@@ -219,7 +219,8 @@ static int encode_run(struct splice *splice, merge_pack *pack_rows,
     job.tail = &tail;
     job.format = splice->format;
     if (job.format < level_format(job.level)) {
-        job.level = QRES_LEVEL_DEFAULT;
+        job.level = job.format >= QRES_FORMAT_LANES ? QRES_LEVEL_ARCHIVE
+                                                    : QRES_LEVEL_DEFAULT;
     }
     RETURN_IF_ERROR(row_queue_scratch(scratch, &merge->fault));
     RETURN_IF_ERROR(qres_magic_pack_format(magic, splice->format));

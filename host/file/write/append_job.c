@@ -119,16 +119,26 @@ static bool has_archive_mark(const struct qres_column *column) {
             front->missing == qres_type_missing((enum qres_type)column->type));
 }
 
+/* A quick page, or one of an append at another level, changes nothing. */
+static uint8_t level_of_pipeline_page(const struct append_job *job,
+                                      const struct file_page *page) {
+    unsigned method = page->bytes[0] & 15;
+    unsigned level = qres_transform_level(page->bytes, page->size);
+
+    if (level == QRES_LEVEL_ARCHIVE || method == QRES_METHOD_LANES ||
+        method == QRES_METHOD_LISTED) {
+        return QRES_LEVEL_ARCHIVE;
+    }
+    return level == QRES_LEVEL_STANDARD ? QRES_LEVEL_STANDARD : job->level;
+}
+
 /* For a page that is neither raw nor constant. */
 static uint8_t level_of_page(const struct append_job *job,
                              const struct file_page *page) {
     unsigned method = page->bytes[0] & 15;
 
     if (job->format >= QRES_FORMAT_PIPELINE) {
-        return qres_transform_level(page->bytes, page->size) ==
-                       QRES_LEVEL_ARCHIVE
-                   ? QRES_LEVEL_ARCHIVE
-                   : QRES_LEVEL_STANDARD;
+        return level_of_pipeline_page(job, page);
     }
     if (job->format == QRES_FORMAT_QUICK) {
         return method == QRES_METHOD_QUICK ? QRES_LEVEL_QUICK
@@ -168,6 +178,25 @@ static int find_level(struct append_job *job, size_t index,
     return QRES_OK;
 }
 
+/*
+ * A short row group often has no page that records the level. The last long one
+ * then decides, or else the first.
+ */
+static int find_pipeline_level(struct append_job *job, struct fault *fault) {
+    const struct group_place *places = job->index.places.items;
+    size_t index = job->index.places.count - 1;
+
+    while (index != 0 &&
+           places[index].group.row_count < QRES_TRANSFORM_ROWS_MIN) {
+        index--;
+    }
+    if (index == job->index.places.count - 1) {
+        index = 0;
+    }
+    RETURN_IF_ERROR(read_schema(job, places[index].group.schema_offset, fault));
+    return find_level(job, index, fault);
+}
+
 static int look_at_end(struct append_job *job, struct input *file,
                        const struct qres_prior *prior, struct fault *fault) {
     const struct group_place *places = job->index.places.items;
@@ -182,9 +211,8 @@ static int look_at_end(struct append_job *job, struct input *file,
                                         &places[count - 1], fault));
     }
     /* Raw and constant pages reveal no level. */
-    job->level = job->format >= QRES_FORMAT_PIPELINE ? QRES_LEVEL_STANDARD
-                 : job->format == QRES_FORMAT_QUICK  ? QRES_LEVEL_QUICK
-                                                     : QRES_LEVEL_DEFAULT;
+    job->level = job->format == QRES_FORMAT_QUICK ? QRES_LEVEL_QUICK
+                                                  : QRES_LEVEL_DEFAULT;
     if (job->format >= QRES_FORMAT_LANES && count != 0) {
         RETURN_IF_ERROR(find_level(job, count - 1, fault));
     }
@@ -192,6 +220,14 @@ static int look_at_end(struct append_job *job, struct input *file,
     if (job->level == QRES_LEVEL_QUICK && count > 1) {
         RETURN_IF_ERROR(read_schema(job, places[0].group.schema_offset, fault));
         RETURN_IF_ERROR(find_level(job, 0, fault));
+    }
+    if (job->format >= QRES_FORMAT_PIPELINE) {
+        if (job->level == QRES_LEVEL_DEFAULT && count > 1) {
+            RETURN_IF_ERROR(find_pipeline_level(job, fault));
+        }
+        if (job->level == QRES_LEVEL_DEFAULT) {
+            job->level = QRES_LEVEL_STANDARD;
+        }
     }
     return read_schema(job, job->index.schema_offset, fault);
 }
