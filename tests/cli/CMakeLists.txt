@@ -34,7 +34,8 @@ set_target_properties(qres_demo PROPERTIES
 
 # Cases that take half a second or more.
 set(heavy_cases
-    append_killed bench_public bench_published bench_svg_labels bound_long_text
+    append_killed append_levels append_old_formats level_standard
+    bench_public bench_published bench_svg_labels bound_long_text
     bound_never_larger bound_quick cat_npy_heads cat_threads columns_threads
     compress_many_columns compress_quick compress_raw compress_threads
     compress_too_wide decompress_threads_damaged encoding_utf16 files_threads

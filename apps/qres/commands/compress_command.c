@@ -384,7 +384,8 @@ enum exit_code run_compress(const struct options *options) {
         return say_usage("compress", "--prior-by-digest requires --prior");
     }
     if (options->prior != NULL && (options->level == QRES_LEVEL_FAST ||
-                                   options->level == QRES_LEVEL_QUICK)) {
+                                   options->level == QRES_LEVEL_QUICK ||
+                                   options->level == QRES_LEVEL_STANDARD)) {
         return say_usage(
             "compress",
             "--prior cannot be used with --level %s; use edge or best",
