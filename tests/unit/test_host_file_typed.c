@@ -46,6 +46,17 @@ static void read_whole(const char *name, struct qres_buffer *bytes) {
     assert_int_equal(fclose(file), 0);
 }
 
+/* The default level cannot write the formats of the golden files. */
+static struct qres_appender *open_at_edge(const struct qres_field *fields,
+                                          uint64_t count) {
+    const struct qres_plan plan = {fields, count, QRES_REPLACE,
+                                   .level = "edge"};
+    struct qres_appender *appender = NULL;
+
+    must(qres_appender_open(&appender, path, &plan, NULL, &error));
+    return appender;
+}
+
 static void expect_golden(const char *name) {
     struct qres_buffer made = {0};
     struct qres_buffer golden = {0};
@@ -250,7 +261,7 @@ static void write_logical_table(void) {
     const struct qres_cells cells[] = {{.values = times},  {.values = days},
                                        {.values = flags},  {.values = counts},
                                        {.values = counts}, levels};
-    struct qres_appender *appender = open_as(QRES_REPLACE, fields, 6);
+    struct qres_appender *appender = open_at_edge(fields, 6);
 
     must(qres_appender_logical(appender, types, &error));
     must(qres_appender_push(appender, cells, 2, &error));
@@ -626,7 +637,7 @@ static void strings_of_one_format_are_numbers(void **state) {
     struct qres_appender *appender;
 
     (void)make_path(state);
-    appender = open_as(QRES_NEW, &field, 1);
+    appender = open_at_edge(&field, 1);
     must(qres_buffer_put(&wanted, "s\n", 2));
     for (unsigned i = 0; i < 40; i++) {
         char text[32];
