@@ -126,7 +126,8 @@ def json_strings_survive_restarts_and_compaction(node):
     assert node.tend("x") == ["x: compacted 2026-01-02 from"]
     assert recorded(node, "x") == before
     path, = (node.state / "archive/x").iterdir()
-    assert path.read_bytes()[6:8] == b"\1\3", "compaction adds transforms"
+    assert path.read_bytes()[6:8] == b"\1\5", "compaction writes pipeline pages"
+    assert node.tend("x") == [], "a compacted file is not compacted again"
 
 
 def numeric_columns_accept_json_strings(node):

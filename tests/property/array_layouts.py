@@ -44,11 +44,12 @@ def make_rows(count, channels):
 def check_round_trip(path, descr, is_fortran, rows):
     content = npy_bytes(descr, rows, is_fortran)
     plain = npy_bytes("<" + descr[1:], rows)
-    expected = compress("-", "--group", 64, data=plain)
+    options = "--group", 64, "--level", "archive"
+    expected = compress("-", *options, data=plain)
     for stored in content, gzip.compress(content):
         path.write_bytes(stored)
-        packed = compress(path, "--group", 64)
-        assert packed == compress("-", "--group", 64, data=stored), "from a pipe"
+        packed = compress(path, *options)
+        assert packed == compress("-", *options, data=stored), "from a pipe"
         assert len(packed) == len(expected) and packed[6:8] == b"\1\2"
     assert restore(packed) == content
     assert qres("cat", "-", data=packed) == qres("cat", "-", data=expected)
