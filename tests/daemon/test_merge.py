@@ -176,7 +176,8 @@ def malformed_rows_survive(root):
 
 
 def settings_survive(root):
-    lines = [f"01/02/2025 00:{i:02},{i * 7919 % 1000 / 37:.3f},{i}" for i in range(60)]
+    draw = random.Random(1)  # regular values are smaller without a bound
+    lines = [f"01/02/2025 00:{i:02},{draw.uniform(0, 27):.3f},{i}" for i in range(60)]
     store(root, "a", "at,v,n\n" + "\n".join(lines).replace(" ", "_") + "\n",
           "--max-error v=0.1 --column-types n=text --time-format %m/%d/%Y_%H:%M")
     store(root, "b", "w,at,v\n1,01/02/2025_01:00,0.123\n")
