@@ -359,7 +359,6 @@ static int compress_one(struct task *task, struct fault *fault) {
         check_existing_output(task);
     }
     RETURN_IF_ERROR(result);
-    RETURN_IF_ERROR(fault_code(fault, plan_use_take(&task->plan, job)));
     find_scope(task);
     return pack_task(task, fault);
 }
@@ -385,7 +384,8 @@ enum exit_code run_compress(const struct options *options) {
         return say_usage("compress", "--prior-by-digest requires --prior");
     }
     if (options->prior != NULL && (options->level == QRES_LEVEL_FAST ||
-                                   options->level == QRES_LEVEL_QUICK)) {
+                                   options->level == QRES_LEVEL_QUICK ||
+                                   options->level == QRES_LEVEL_STANDARD)) {
         return say_usage(
             "compress",
             "--prior cannot be used with --level %s; use edge or best",
