@@ -18,6 +18,7 @@
 #define ROWS_FACTOR     4   /* between row groups that share their relations */
 #define GROWTH_SHARE    4   /* by which a row's bytes may then rise */
 #define SEARCH_SIZE_MIN 512 /* bytes: a smaller page is not worth a search */
+#define TREE_WINDOW_MIN 2048 /* rows that can show what a search saves */
 #define QUICK_SHARE     16  /* that a quick page must be estimated to save */
 #define FLOAT_BITS_MIN  19  /* per change, of floats that may have segments */
 #define WINDOW_ROWS     512 /* that show whether they do */
@@ -31,6 +32,7 @@ struct row_group {
 /* A page that is being encoded. Kept in the workbench: stack frames are small. */
 struct page_job {
     struct qres_transform_input input;
+    struct qres_transform_input part; /* of the rows */
     struct qres_page_output output;
     struct qres_page_summary summary;
     struct qres_column column; /* of an ordinary page */
@@ -68,21 +70,55 @@ static int adopt_page(struct page_job *job, const struct qres_writer *page) {
     return 1;
 }
 
-/* Returns 1 if a search saves enough to be repeated in the next row group. */
-static int search_tree(struct page_job *job) {
-    struct qres_transform_input *input = &job->input;
-    const struct effort *effort = job->encoder->effort;
-    size_t size = job->slot->size;
-    struct qres_writer page;
-
+/* Searches a tree of at most `size` bytes. Returns its size, or 0. */
+static size_t find_tree(struct page_job *job, struct qres_transform_input *input,
+                        size_t size) {
     /* Pipeline pages have no signals for the leaves to read. */
     input->plan.signal_count = 0;
     input->plan.is_promising = 1;
     input->page.level = QRES_LEVEL_ARCHIVE;
-    qres_writer_init(&page, job->bench->trial,
-                     size - size / effort->page_share);
-    if (qres_transform_encode_with(input, effort, 0, page.data, page.size,
-                                   &page.position) != QRES_OK) {
+    return qres_transform_encode_with(input, job->encoder->effort, 0,
+                                      job->bench->trial, size, &size) == QRES_OK
+               ? size
+               : 0;
+}
+
+/* Whether a search beats the pipeline in the middle eighth of a long page. */
+static int is_tree_promising(struct page_job *job) {
+    struct qres_transform_input *part = &job->part;
+    struct key_order *order = &job->bench->order;
+    size_t count = job->input.page.count / 8;
+    size_t first = 4 * count;
+    struct qres_writer page;
+
+    if (count < TREE_WINDOW_MIN) {
+        return 1;
+    }
+    *part = job->input;
+    part->page.count = count;
+    part->page.cells += first;
+    for (unsigned i = 0; i < part->page.column->reference_count; i++) {
+        part->context.cells[i] += first;
+    }
+    qres_writer_init(&page, job->bench->trial, job->encoder->page_max);
+    order->key = 0;
+    if (qres_pipeline_encode(part, job->encoder->effort, order, &page) != QRES_OK) {
+        page.position = 0;
+    }
+    order->key = 0;
+    return find_tree(job, part, page.position - page.position / SEARCH_SHARE) != 0;
+}
+
+/* Returns 1 if a search saves enough to be repeated in the next row group. */
+static int search_tree(struct page_job *job) {
+    size_t size = job->slot->size;
+    struct qres_writer page = {.data = job->bench->trial};
+
+    if (is_tree_promising(job)) {
+        page.position = find_tree(
+            job, &job->input, size - size / job->encoder->effort->page_share);
+    }
+    if (page.position == 0) {
         return 0;
     }
     /* An append continues at the level that the page records. */

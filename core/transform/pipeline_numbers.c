@@ -3,7 +3,7 @@
  *
  * Module: transform. Spec: spec/pipeline.md 5 (informative).
  */
-#include "pipeline.h"
+#include "pipeline_stages.h"
 
 #include "value_scans.h"
 

@@ -1,10 +1,10 @@
 /*
- * pipeline.h: the interface between the pipeline and its stages.
+ * pipeline_stages.h: the interface between the pipeline and its stages.
  *
  * Module: transform. Spec: spec/pipeline.md 5 (informative).
  */
-#ifndef QRES_PIPELINE_H
-#define QRES_PIPELINE_H
+#ifndef QRES_PIPELINE_STAGES_H
+#define QRES_PIPELINE_STAGES_H
 
 #include "step_search.h"
 

@@ -1,12 +1,12 @@
 /*
- * pipeline.c: passes a column through a fixed series of steps.
+ * pipeline_page.c: passes a column through a fixed series of steps.
  *
  * Module: transform. Spec: spec/pipeline.md 5 (informative).
  *
  * Each stage decides from a sample whether it applies. Nothing is encoded twice,
  * so stages work in place where they can.
  */
-#include "pipeline.h"
+#include "pipeline_stages.h"
 
 #include "tokens.h"
 #include "value_scans.h"
