@@ -4,7 +4,7 @@ from collections.abc import Callable
 from typing import Any
 
 import entropy
-from transforms import decode_sequence
+from pipeline import decode_sequence
 
 # entropy.py has no annotations.
 Bytes: Any = entropy.Bytes

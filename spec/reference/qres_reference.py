@@ -18,15 +18,15 @@ import json
 import sys
 
 from entropy import Bytes, Refused, require
+from pipeline import decode_column
 from prior import read_prior
 from residual import SHIPPED
 from schema import BYTES, NAMES, read_schema, sample
 from table import restore
-from transforms import decode_column
 
 MAGIC = b"\x89QRES\n"
 VERSION = b"\0\2"  # that files tell
-KNOWN = (VERSION, b"\1\0", b"\1\1", b"\1\2", b"\1\3", b"\1\4")
+KNOWN = (VERSION, b"\1\0", b"\1\1", b"\1\2", b"\1\3", b"\1\4", b"\1\5")
 SCHEMA, GROUP, INDEX, GENES, END, LINK, PRIOR = 1, 2, 3, 4, 5, 6, 7
 PAYLOAD_MAX = 33554416
 SCHEMA_MAX = 4194304

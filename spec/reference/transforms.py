@@ -18,6 +18,7 @@ Bytes: Any = entropy.Bytes
 RangeDecoder: Any = entropy.RangeDecoder
 Column: Any = schema.Column
 Values = list[int]
+Step = Callable[["Tree", "Shape", Values], Values]
 require: Callable[[object, str, str], None] = entropy.require
 decode_linked: Callable[..., tuple[Values, Values]] = page.decode_linked
 scale_of: Callable[[Values], int] = model.scale_of
@@ -90,19 +91,26 @@ def add_predictions(shape: Shape, p: Values, values: Values, integral: bool) -> 
 class Tree:
     """The steps of one page. `p` holds the parameters of a step."""
 
+    method = TRANSFORMED
+
     def __init__(self, data: Any, count: int, prior: Any,
                  signals: list[Values]) -> None:
         self.data, self.count, self.prior, self.signals = data, count, prior, signals
         self.signal: Values = []
         self.step_count = 0
 
+    def head(self) -> tuple[Step, int]:
+        """The next step, and the number of its parameters."""
+        count, kind = divmod(self.data.varint(), 16)
+        require(kind < len(STEPS) and count <= 25, "VERSION", "step header")
+        return STEPS[kind], count
+
     def step(self, shape: Shape) -> Values:
         self.step_count = within(self.step_count + 1, 1, 255, "step count")
         shape = replace(shape, depth=within(shape.depth + 1, 1, 10, "depth"))
-        count, kind = divmod(self.data.varint(), 16)
-        require(kind < len(STEPS) and count <= 25, "VERSION", "step header")
+        restore, count = self.head()
         p = [self.data.signed_varint() if i < count else 0 for i in range(25)]
-        values = [signed(value) for value in STEPS[kind](self, shape, p)]
+        values = [signed(value) for value in restore(self, shape, p)]
         if shape.is_main and not self.signal:
             self.signal = [0] * self.count
             shift = max(scale_of(values) - 11, 0)
@@ -243,22 +251,17 @@ STEPS = (Tree.constant, Tree.page, Tree.symbols, Tree.partition, Tree.key,
 
 def decode_column(column: Any, count: int, data: bytes,
                   references: list[tuple[int, Values, Values]],
-                  ) -> tuple[Values, Values]:
-    """Cells and signal of any page, given each reference's type, cells and signal."""
+                  reader: type[Tree] = Tree) -> tuple[Values, Values]:
+    """Like pipeline.decode_column, for the reader's method and pages without steps."""
     signals = [signal for _, _, signal in references]
-    if len(data) < 2 or data[0] != TRANSFORMED:
+    if len(data) < 2 or data[0] != reader.method:
         return decode_linked(column, count, data, signals)
     require(column.has_front_end(), "DATA", "page without a front end")
     require(data[1] % 64 >> len(references) == 0, "DATA", "operand mask")
     operands = {i + 1: (FORMS.get(kind, INTEGER), cells)
                 for i, (kind, cells, _) in enumerate(references) if data[1] >> i & 1}
     form = FORMS.get(column.type, INTEGER)
-    tree = Tree(Bytes(data[2:]), count, column.prior, signals)
+    tree = reader(Bytes(data[2:]), count, column.prior, signals)
     values = tree.step(Shape(list(range(count)), operands, form))
     tree.data.finish("the last step")
     return [to_cell(column.type, soft.cell_of(form, x)) for x in values], tree.signal
-
-
-def decode_sequence(data: bytes, count: int) -> Values:
-    """The integers of a page that belongs to no column."""
-    return decode_column(Column(I64), count, data, [])[0]

@@ -28,6 +28,9 @@ if(TARGET qres AND NOT CMAKE_CROSSCOMPILING AND NOT QRES_SANITIZE)
   qres_test(reference.transforms GROUP extended
     COMMAND ${Python3_EXECUTABLE} -B tests/reference/reference_transforms.py
             $<TARGET_FILE:qres>)
+  qres_test(reference.pipeline GROUP extended
+    COMMAND ${Python3_EXECUTABLE} -B tests/reference/reference_pipeline.py
+            $<TARGET_FILE:qres>)
   qres_test(reference.json GROUP extended
     COMMAND ${Python3_EXECUTABLE} tests/reference/reference_json.py
             $<TARGET_FILE:qres>)

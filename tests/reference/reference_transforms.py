@@ -27,8 +27,7 @@ def run_cases(qres):
         yield f"step kind {kind} occurs", step.called
 
 
-def main():
-    cases = list(run_cases(sys.argv[1]))
+def report(cases):
     print(f"1..{len(cases)}")
     for number, (name, passed) in enumerate(cases, 1):
         print(f"{'ok' if passed else 'not ok'} {number} - {name}")
@@ -36,4 +35,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(report(list(run_cases(sys.argv[1]))))

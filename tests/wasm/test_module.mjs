@@ -12,6 +12,7 @@ import { gzipSync } from "node:zlib";
 
 const folder = process.argv[2];
 const released = "tests/compat/released";
+const pipelines = "tests/golden/1.5";
 let count = 0;
 let failed = 0;
 
@@ -49,7 +50,7 @@ const string = (module, at) => {
 };
 const sha256 = (bytes) => createHash("sha256").update(bytes).digest("hex");
 
-/** Files that released versions wrote come back byte for byte. */
+/** Files that released versions wrote, and golden pipeline pages, come back byte for byte. */
 function readReleased(name, text) {
   for (const version of readdirSync(released)) {
     const rows = readFileSync(join(released, version, "rows.txt"), "utf8");
@@ -70,6 +71,12 @@ function readReleased(name, text) {
       files.length > 0 && wrong.length === 0,
       wrong.map(([, , path]) => path).join(" "),
     );
+  }
+  // The name of a golden file contains the start of its source's digest.
+  for (const file of readdirSync(pipelines).filter((each) => each.startsWith("pipeline_"))) {
+    const found = text(readFileSync(join(pipelines, file)), "");
+
+    check(`${name}: ${file}`, file.includes(`_${found.slice(0, 12)}_`), found);
   }
 }
 
