@@ -17,7 +17,7 @@ import platforms
 
 TESTS = ("test_lanes_vectors", "test_codec_narrow", "test_front_vectors",
          "test_hash_vectors", "test_lanes_curve", "test_model_squares",
-         "test_transform_kernels")
+         "test_transform_kernels", "test_transform_pipeline")
 TEXT_TESTS = ("test_table_runs", "test_table_cells")
 TEXT_SOURCES = ("base/collections/*.c", "text/number/*.c", "text/time/*.c",
                 "text/csv/*.c", "text/shape/*.c", "text/codec/rewrite*.c")

@@ -84,7 +84,7 @@ void conform_privacy(struct conform *c);
 void conform_vector(struct conform *c);
 void conform_start_gene(struct conform *c);
 void conform_transform(struct conform *c);
-void conform_plan(struct conform *c);
+void conform_pipeline(struct conform *c);
 void conform_quick(struct conform *c);
 void conform_brief(struct conform *c);
 void conform_projection(struct conform *c);

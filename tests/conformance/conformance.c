@@ -147,7 +147,7 @@ int main(void) {
     conform_member(&c);
     conform_waveform(&c);
     conform_extended(&c);
-    conform_plan(&c);
+    conform_pipeline(&c);
     conform_masked(&c);
     conform_exact(&c);
     conform_section(&c, NULL);

@@ -1,5 +1,5 @@
 /*
- * fuzz_transform.c: decodes arbitrary transformed pages, and round-trips cells.
+ * fuzz_transform.c: decodes arbitrary pages of steps, and round-trips cells.
  *
  * Tests: fuzz. Input: flags, shape, type, operand type, count - 1 (two bytes)
  * and seed; then a page, or runs of cells that replace those of the shape.
@@ -15,7 +15,8 @@ enum {
     SIGNAL = 4,
     CONTEXT = 8,
     INTEGRAL = 16,
-    BRIEF = 32
+    BRIEF = 32,
+    PIPELINE = 64
 };
 
 static void replace_cells(struct trial *t, struct dice *dice) {
@@ -50,13 +51,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         t.input.plan.contexts[0] = (flags & CONTEXT) != 0;
         t.input.plan.is_integral = (flags & INTEGRAL) != 0;
         replace_cells(&t, &dice);
-        FUZZ_REQUIRE(trial_is_lossless(&t));
+        FUZZ_REQUIRE(flags & PIPELINE
+                         ? trial_pipeline_is_lossless(&t, flags & THOROUGH)
+                         : trial_is_lossless(&t));
     } else {
         unsigned steps = qres_transform_steps(dice.data, dice.size);
 
         if (trial_decode(&t, dice.data, dice.size) == QRES_OK) {
             FUZZ_REQUIRE((steps != 0) ==
-                         (dice.data[0] == QRES_METHOD_TRANSFORMED));
+                         qres_transform_has_steps(dice.data, dice.size));
         }
     }
     trial_free(&t);

@@ -8,8 +8,11 @@
 
 #include "qres/transform.h"
 
-/* Shapes are numbered like enum qres_transform; these follow. */
-enum { STEPS_NOISE = QRES_TRANSFORM_COUNT, STEPS_EXTREME, STEPS_SHAPE_COUNT };
+/* The kinds of step in a transformed page. */
+#define STEPS_KIND_COUNT (QRES_TRANSFORM_WRAP + 1)
+
+/* Shapes are numbered like those kinds; these follow. */
+enum { STEPS_NOISE = STEPS_KIND_COUNT, STEPS_EXTREME, STEPS_SHAPE_COUNT };
 
 static inline uint64_t steps_hash(uint64_t seed, uint64_t index) {
     uint64_t x = ((seed << 32) + index + 1) * 0x9e3779b97f4a7c15u;

@@ -116,7 +116,7 @@ static const struct magic_row magic_rows[] = {
     {"magic: version 0.3", "\x89QRES\n\x00\x03", QRES_E_VERSION},
     {"magic: version 1.1", "\x89QRES\n\x01\x01", QRES_OK},
     {"magic: version 1.2", "\x89QRES\n\x01\x02", QRES_OK},
-    {"magic: later minor version", "\x89QRES\n\x01\x05", QRES_E_VERSION},
+    {"magic: later minor version", "\x89QRES\n\x01\x06", QRES_E_VERSION},
     {"magic: version 0.1", "\x89QRES\n\x00\x01", QRES_E_VERSION},
     {"magic: later major version", "\x89QRES\n\x02\x00", QRES_E_VERSION},
     {"magic: seven bits", "\x09QRES\n\x00\x01", QRES_E_DATA},
@@ -141,8 +141,8 @@ static void packs_magic_of_versions(void **state) {
     assert_int_equal(magic[0], 7);
     assert_int_equal(qres_magic_pack_format(magic, QRES_FORMAT_NEWEST),
                      QRES_OK);
-    assert_memory_equal(magic, "\x89QRES\n\x01\x04", QRES_MAGIC_SIZE);
-    assert_int_equal(qres_magic_format(magic), QRES_FORMAT(1, 4));
+    assert_memory_equal(magic, "\x89QRES\n\x01\x05", QRES_MAGIC_SIZE);
+    assert_int_equal(qres_magic_format(magic), QRES_FORMAT(1, 5));
     qres_magic_pack(magic);
     assert_memory_equal(magic, "\x89QRES\n\x00\x02", QRES_MAGIC_SIZE);
 }

@@ -35,7 +35,7 @@ static const struct refused refusals[] = {
     {"a row too many", 1, 65537, 0, 0, 0, 0, 0, 0, 0},
     {"rows beyond counting", 1, UINT32_MAX, 0, 0, 0, 0, 0, 0, 0},
     {"a group too large", 64, 65536, 0, QRES_TYPE_I64, 0, 0, 0, 0, 0},
-    {"a level that is none", 1, 1, 5, 0, 0, 0, 0, 0, 0},
+    {"a level that is none", 1, 1, 6, 0, 0, 0, 0, 0, 0},
     {"a type that is none", 1, 1, 0, QRES_TYPE_COUNT, 0, 0, 0, 0, 0},
     {"a scale too large", 1, 1, 0, 0, 19, 0, 0, 0, 0},
     {"a name too long", 1, 1, 0, 0, 0, QRES_NAME_MAX + 1, 0, 0, 0},

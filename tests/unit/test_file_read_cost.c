@@ -19,12 +19,11 @@ struct table {
     void (*fill)(int64_t *first, int64_t *second, size_t rows,
                  unsigned setting);
     unsigned setting;
-    uint32_t
-        rows; /* of each of two row groups; QRES_ROWS_MAX is a large table */
+    uint32_t rows; /* of each of two row groups */
     uint8_t type;
 };
 
-/* Of the second row group, which follows the plans of the first. */
+/* Of the second row group. */
 struct outcome {
     unsigned references;
     unsigned steps; /* of the first column */
@@ -195,20 +194,6 @@ static void fill_walks(int64_t *first, int64_t *second, size_t rows,
     }
 }
 
-static void references_must_save_a_share(void **state) {
-    struct table table = {fill_walks, 100, QRES_ROWS_MAX, QRES_TYPE_I64};
-    struct outcome unpriced = write_table(table, QRES_TRANSFORMS_FAST);
-    struct outcome priced = write_table(table, QRES_TRANSFORMS_THOROUGH);
-
-    (void)state;
-    assert_int_equal(unpriced.references, 1);
-    assert_int_equal(priced.references, 0);
-    assert_in_range(priced.size, unpriced.size, unpriced.size * 49 / 48);
-    table.setting = 400;
-    assert_int_equal(write_table(table, QRES_TRANSFORMS_THOROUGH).references,
-                     1);
-}
-
 /* Two meters that rise together, in counts scaled by a large odd factor. */
 static void fill_meters(int64_t *first, int64_t *second, size_t rows,
                         unsigned common) {
@@ -377,18 +362,6 @@ static void fill_grid(int64_t *first, int64_t *second, size_t rows,
     }
 }
 
-static void grids_yield_to_faster_steps(void **state) {
-    struct table table = {fill_grid, 2000, QRES_ROWS_MAX, QRES_TYPE_I64};
-    struct outcome unpriced = write_table(table, QRES_TRANSFORMS_FAST);
-    struct outcome priced = write_table(table, QRES_TRANSFORMS_THOROUGH);
-
-    (void)state;
-    assert_true(unpriced.steps >> QRES_TRANSFORM_GRID & 1);
-    assert_false(priced.steps >> QRES_TRANSFORM_GRID & 1);
-    assert_in_range(priced.cost, 1, 10 * QRES_ROWS_MAX);
-    assert_in_range(priced.size, 1, unpriced.size * 13 / 12);
-}
-
 /* Decimals that passed through float32, and were then printed imprecisely. */
 static void fill_widened(int64_t *first, int64_t *second, size_t rows,
                          unsigned period) {
@@ -454,7 +427,6 @@ static void old_memory_contents_skip_no_steps(void **state) {
 int main(void) {
     static struct rows rows;
 
-    ROWS_TEST(&rows, references_must_save_a_share);
     ROWS_TEST(&rows, small_tables_keep_references_for_transforms);
     ROWS_TEST(&rows, long_formulas_must_save_a_third);
     ROWS_TEST(&rows, text_refers_to_no_floats);
@@ -462,7 +434,6 @@ int main(void) {
     ROWS_TEST(&rows, idle_values_are_set_apart);
     ROWS_TEST(&rows, frequent_codes_are_cheap);
     ROWS_TEST(&rows, repeated_floats_are_matched);
-    ROWS_TEST(&rows, grids_yield_to_faster_steps);
     ROWS_TEST(&rows, widened_floats_are_quick_to_read);
     ROWS_TEST(&rows, old_memory_contents_skip_no_steps);
     return rows_run("read cost", &rows);

@@ -501,7 +501,7 @@ static void encoder_checks_its_config(void **state) {
     config.rows = QRES_ROWS_MAX + 1;
     assert_int_equal(qres_encoder_size(&config, &size), QRES_E_ARG);
     config = good;
-    config.level = QRES_LEVEL_QUICK + 1;
+    config.level = QRES_LEVEL_STANDARD + 1;
     assert_int_equal(qres_encoder_size(&config, &size), QRES_E_ARG);
     config = good;
     columns[1].type = QRES_TYPE_COUNT;

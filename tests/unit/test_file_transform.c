@@ -25,7 +25,7 @@ static void each_step_is_chosen(void **state) {
     unsigned missing = 0;
 
     (void)state;
-    for (unsigned kind = 0; kind < QRES_TRANSFORM_COUNT; kind++) {
+    for (unsigned kind = 0; kind < STEPS_KIND_COUNT; kind++) {
         missing |= ~round_trip(kind, steps_type(kind), COUNT) & 1u << kind;
     }
     assert_int_equal(missing, 0);
@@ -57,7 +57,7 @@ static void counts_round_trip(void **state) {
 
 static void malformed_pages_are_rejected(void **state) {
     (void)state;
-    for (unsigned kind = 0; kind < QRES_TRANSFORM_COUNT; kind++) {
+    for (unsigned kind = 0; kind < STEPS_KIND_COUNT; kind++) {
         struct trial t;
 
         trial_init(&t, kind, steps_type(kind), 256, 1);
@@ -70,7 +70,7 @@ static void malformed_pages_are_rejected(void **state) {
         t.page[1] ^= 2; /* an operand that the column lacks */
         assert_int_equal(trial_decode(&t, t.page, t.size), QRES_E_DATA);
         t.page[1] ^= 2;
-        t.page[2] = QRES_TRANSFORM_COUNT;
+        t.page[2] = STEPS_KIND_COUNT;
         assert_int_equal(trial_decode(&t, t.page, t.size), QRES_E_VERSION);
         memset(t.page + 2, QRES_TRANSFORM_DELTA, 10); /* one too deep */
         t.page[12] = QRES_TRANSFORM_CONSTANT;
@@ -158,7 +158,7 @@ static size_t search_archive(unsigned shape, uint8_t is_brief,
 
 static void brief_search_loses_little(void **state) {
     (void)state;
-    for (unsigned kind = 0; kind < QRES_TRANSFORM_COUNT; kind++) {
+    for (unsigned kind = 0; kind < STEPS_KIND_COUNT; kind++) {
         size_t size = search_archive(kind, 0, 1 << QRES_TRANSFORM_SYMBOLS);
 
         assert_in_range(search_archive(kind, 1, 0), size != 0,
@@ -196,7 +196,7 @@ static void screening_finds_long_periods(void **state) {
 
 static void skipped_steps_are_not_used(void **state) {
     (void)state;
-    for (unsigned kind = QRES_TRANSFORM_SYMBOLS; kind < QRES_TRANSFORM_COUNT;
+    for (unsigned kind = QRES_TRANSFORM_SYMBOLS; kind < STEPS_KIND_COUNT;
          kind++) {
         (void)search_archive(kind, 0, 1u << kind);
         (void)search_archive(kind, 1, 1u << kind);

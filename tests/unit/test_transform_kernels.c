@@ -106,6 +106,26 @@ static void check_scans(const int64_t *values, size_t count) {
     EXPECT(qres_scan_leaps(values, count, limit) == leaps);
 }
 
+static void check_stretches(const int64_t *values, size_t count) {
+    static uint16_t edges[COUNT_MAX];
+    int64_t usual = values[draw((unsigned)count)];
+    size_t found = qres_scan_edges(values, count, usual, edges);
+    size_t equal = 0;
+    size_t edge = 0;
+
+    memcpy(work, values, count * sizeof *values);
+    qres_scan_subtract(work, count);
+    for (size_t i = 0; i < count; i++) {
+        int was_usual = i == 0 || values[i - 1] == usual;
+
+        equal += values[i] == usual;
+        EXPECT((values[i] == usual) == was_usual || edges[edge++] == i);
+        EXPECT(work[i] == qres_sub64_wrap(values[i], i ? values[i - 1] : 0));
+    }
+    EXPECT(edge == found);
+    EXPECT(qres_scan_equal(values, count, usual) == equal);
+}
+
 static void check_ranks(const int64_t *values, size_t count) {
     const struct sequence *children = candidate.children;
     struct scratch *scratch = &search.frame.scratch;
@@ -214,6 +234,7 @@ static const struct kernel_case {
     void (*check)(const int64_t *values, size_t count);
 } cases[] = {
     {"scans", check_scans},
+    {"stretches and differences", check_stretches},
     {"sorts and dictionaries", check_ranks},
     {"estimates and periods", check_estimates},
     {"division", check_division},

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "drawn_steps.h"
+#include "internal/pipeline.h"
 
 struct trial {
     struct qres_column column;
@@ -89,6 +90,39 @@ static inline int trial_is_lossless(struct trial *t) {
     return error == QRES_E_SPACE ||
            (error == QRES_OK && trial_decode(t, t->page, t->size) == QRES_OK &&
             memcmp(t->cells, t->output.cells, raw) == 0);
+}
+
+/* Likewise for a pipeline page, which has no limit but its buffer. With
+ * `shares_order`, the encoder and a further decoder keep the order of a key. */
+static inline int trial_pipeline_is_lossless(struct trial *t,
+                                             unsigned shares_order) {
+    size_t count = t->output.count;
+    struct key_order order =
+        key_order_at(trial_allocate(KEY_ORDER_SIZE(count)), count);
+    size_t capacity = 32 * count + 4096;
+    struct qres_writer out;
+    int is_same;
+
+    free(t->page);
+    t->page = trial_allocate(capacity);
+    t->input.page.level = QRES_LEVEL_STANDARD;
+    qres_writer_init(&out, t->page, capacity);
+    is_same = qres_pipeline_encode(
+                  &t->input, qres_effort_from_level(QRES_LEVEL_STANDARD),
+                  shares_order ? &order : NULL, &out) == QRES_OK &&
+              trial_decode(t, t->page, out.position) == QRES_OK &&
+              memcmp(t->cells, t->output.cells, 8 * count) == 0;
+    t->size = out.position;
+    if (is_same && shares_order) {
+        order.key = 0;
+        memset(t->output.cells, 0, 8 * count);
+        is_same =
+            qres_transform_decode_ordered(&t->output, &t->input.context, &order,
+                                          t->page, t->size) == QRES_OK &&
+            memcmp(t->cells, t->output.cells, 8 * count) == 0;
+    }
+    free(order.rows);
+    return is_same;
 }
 
 #endif
