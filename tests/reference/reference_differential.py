@@ -29,7 +29,7 @@ SEED = 20
 KINDS = ("decimal significant scientific float32 float64 widened time epoch "
          "words text").split()
 METHODS = {0: "raw", 1: "constant", 2: "packed", 3: "Rice", 4: "range",
-           6: "smooth", 7: "direct", 11: "transformed"}
+           6: "smooth", 7: "direct", 11: "transformed", 12: "quick", 13: "pipeline"}
 WANTED = {
     *METHODS.values(), "packed with missing rows",
     "Rice with missing rows", "range with missing rows",
@@ -72,7 +72,7 @@ class Meter:
             return
         method = METHODS[coded[0] % 16]
         added = 0
-        if method not in ("raw", "constant", "transformed"):
+        if method not in ("raw", "constant", "transformed", "quick", "pipeline"):
             values = page.page_alphabet(column, Bytes(coded[1:]))
             added = len(values or ()) - len(column.alphabet or ())
         self.met.add(method)
