@@ -441,10 +441,11 @@ struct qres_plan {
     uint64_t field_count;
     uint64_t mode; /* enum qres_mode; default QRES_NEW */
     /*
-     * "quick" (the fastest), "archive", "best" (the smallest), "edge" or
-     * "fast". NULL: "archive" for a plan with fields in mode QRES_NEW or
-     * QRES_REPLACE, "archive" or "quick" when appending to a typed table that
-     * already uses it, and otherwise "edge".
+     * "quick" (the fastest), "standard", "archive", "best" (the smallest),
+     * "edge" or "fast". NULL: "standard" for a plan with fields in mode
+     * QRES_NEW or QRES_REPLACE; "standard", "archive" or "quick" when appending
+     * to a typed table that already uses it; and otherwise "edge". An append
+     * keeps the file's format, and "standard" requires format 1.5.
      */
     const char *level;
     const char *max_error; /* error bound: "0.05", "temp=0.05"; NULL: exact */
@@ -541,7 +542,7 @@ void qres_appender_close(struct qres_appender *appender);
  */
 struct qres_compression {
     /*
-     * As in qres_plan. NULL: "archive", or "edge" with a prior. A prior
+     * As in qres_plan. NULL: "standard", or "edge" with a prior. A prior
      * requires "edge" or "best".
      */
     const char *level;

@@ -51,7 +51,7 @@ struct qres_deletion {
 struct qres_merge_plan {
     const char *output; /* NULL: rewrite the first input */
     uint64_t replaces;  /* 1: `output` may exist, and new rows may repeat */
-    /* As in qres_plan. NULL: "archive", or "quick" if the first input is. */
+    /* As in qres_plan. NULL: "standard", or "quick" if the first input is. */
     const char *level;
     uint64_t sorts;              /* 1: stable sort by timestamp, nulls last */
     uint64_t removes_duplicates; /* 1: keep the first of identical rows */

@@ -72,10 +72,10 @@ def make_parser() -> argparse.ArgumentParser:
     add("-q", "--quiet", action="store_true", help="print only warnings and errors")
     add("--columns", metavar="A,B", type=split_names,
         help="convert only these columns (default: all)")
-    add("--level", choices=("quick", "archive", "best", "edge", "fast"),
+    add("--level", choices=("quick", "standard", "archive", "best", "edge", "fast"),
         metavar="LEVEL",
-        help="compression level of a .qres output: quick, archive (default) or best; "
-             "for devices, edge or fast")
+        help="compression level of a .qres output: quick, standard (default), archive "
+             "or best; for devices, edge or fast")
     add("--threads", metavar="N", type=int,
         help="number of threads (default: all processors)")
     add("--sheet", metavar="NAME",

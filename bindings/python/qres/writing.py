@@ -288,8 +288,9 @@ def write(path: Target, frame: Any, *, max_error: Bound = None,
         max_error: Absolute error bound for lossy compression: a number for all columns,
             or a dict such as `{"temp_c": 0.05}`. Booleans, categories, timestamps,
             durations, strings and the index stay exact. The default is lossless.
-        level: Compression level: `"archive"` (the default), `"quick"` (fastest),
-            `"best"` (smallest), or `"fast"` and `"edge"`, which suit small devices.
+        level: Compression level: `"standard"` (the default), `"quick"` (fastest),
+            `"archive"` (smaller, and slower to write), `"best"` (smallest), or `"fast"`
+            and `"edge"`, which suit small devices.
         replace: Whether to overwrite an existing file.
         threads: Number of threads. The default is the number of processors.
         progress: Function called as `progress(done, total)`; `total` is 0 if unknown.
@@ -382,8 +383,8 @@ def append(path: PathLike, frame: Any, *, add_columns: bool = False,
             They are null in the stored rows; the file is rewritten atomically.
         max_error: Absolute error bound for the new rows, as for `write`.
         level: Compression level of the new rows, as for `write`. A file written from a
-            frame keeps `"archive"` or `"quick"` by default. `"quick"` requires a new
-            file, or one that was created at that level.
+            frame keeps `"standard"`, `"archive"` or `"quick"` by default. The file also
+            keeps its format: `"standard"` requires format 1.5, and `"quick"` 1.4.
         threads: Number of threads. The default is the number of processors.
         progress: Function called as `progress(done, total)`; `total` is 0 if unknown.
             An exception that it raises cancels the call. By default, calls that last
