@@ -20,7 +20,7 @@ FILE = HERE / "instructions.txt"
 SAMPLE = HERE.parent / "samples" / "jena.csv"
 SLACK = 1.02
 WAYS = (("encode", "qres_compress"), ("decode", "qres_decompress"))
-ARM64_LEVELS = {"archive": "3", "quick": "4"}
+ARM64_LEVELS = {"quick": "4", "standard": "5", "archive": "3"}
 
 
 def count(program, function, *words):

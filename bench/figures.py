@@ -56,7 +56,7 @@ def files_of(data, name):
 
 
 def level_name(number):
-    return ("fast", "edge", "best", "archive", "quick")[int(number)]
+    return ("fast", "edge", "best", "archive", "quick", "standard")[int(number)]
 
 
 def levels(qres):

@@ -6,7 +6,7 @@ package. A complete run writes bench/results/peers.md, peers.svg and the table i
 README.md; a subset is only printed. The exit code is 77 if data or a package is
 missing. docs/concepts/benchmarks.md describes the method.
 
-Example: run_peers.py build/release/qres --only csv frames --codecs 'default|zstd'
+Example: run_peers.py build/release/qres --only csv frames --codecs 'standard|zstd'
 """
 
 import argparse
@@ -35,7 +35,7 @@ except ImportError as missing:
 
 HERE = Path(__file__).resolve().parent
 PACKAGES = ("pandas", "pyarrow", "pcodec", "zstandard", "lz4", "blosc2", "vortex-data")
-MAIN_LEVELS = ("QRES quick", "QRES default")
+MAIN_LEVELS = ("QRES quick", "QRES standard", "QRES archive")
 DEVICE_LEVELS = ("QRES edge", "QRES fast")
 MEASURES = ("Ratio", "Write, MB/s", "Read, MB/s")
 
@@ -205,7 +205,8 @@ def write_page(measured: dict[str, Results]) -> None:
         "Unless stated otherwise, speeds are by CPU time on one thread. CSV speeds\n"
         "are those of whole commands, including start-up and file access.\n"
         "Figures are geometric means over n datasets. Ratios and speeds of frames\n"
-        "refer to the size of their CSV files. `edge` and `fast` are for devices.\n"
+        "refer to the size of their CSV files. `standard` is the default level for\n"
+        "tables, and `archive` for arrays. `edge` and `fast` are for devices.\n"
         "[Benchmarks](../../docs/concepts/benchmarks.md) describes the method.\n\n"
         f"Versions: {', '.join(f'{name} {version(name)}' for name in PACKAGES)}.\n\n"
         "![Compression ratio against write and read speed](peers.svg)\n"
@@ -221,7 +222,7 @@ def write_page(measured: dict[str, Results]) -> None:
                     dataset,
                     *(" / ".join(cells(results[name][dataset])) for name in names),
                 ]
-                for dataset in results["QRES default"]
+                for dataset in results["QRES standard"]
             ),
         )
     (HERE / "results/peers.md").write_text(page)
@@ -249,6 +250,7 @@ def write_headline(measured: dict[str, Results]) -> None:
     (HERE / "results/peers.svg").write_text(chart)
     block = table(["Input", "Compressor", *MEASURES], rows, 2)
     block += f"\nGeometric means, by CPU time on one thread of {processor()}.\n"
+    block += "The default level is `standard` for tables, and `archive` for arrays.\n"
     figures.write_readme("run_peers.py", block)
 
 

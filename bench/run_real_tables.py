@@ -10,9 +10,11 @@ import argparse
 import re
 import shutil
 import sys
+import textwrap
 from collections.abc import Iterator
 from importlib import metadata
 from pathlib import Path
+from typing import NamedTuple
 
 import figures
 import public_data
@@ -58,14 +60,28 @@ the positions of remarks are not counted, which favours these codecs.
 
 Sizes are in bytes. Ratios divide a competitor's size by that of QRES, so above 1
 favours QRES; **best** is the smallest competitor for each table. Summaries give
-geometric means, with the number of QRES wins in parentheses."""
+geometric means, with the number of QRES wins in parentheses. The default level for
+tables is `standard`."""
 README_LEAD = """\
-On [{held_out[0]} tables kept out of tuning](bench/results/real_tables.md), the smallest
-result of OpenZL, Pcodec, Vortex, Parquet and xz is on average {held_out[1]} times as
-large as that of the default level, which wins on {held_out[2]}.
-For tuned Parquet alone, the factor is {held_out[3]}. On {tuning[0]} tables
-used in tuning, the factors are {tuning[1]} and {tuning[3]}, with {tuning[2]} wins.
+On [{held_out.tables} tables kept out of tuning](bench/results/real_tables.md), the
+smallest result of OpenZL, Pcodec, Vortex, Parquet and xz is on average
+{held_out.lead:.2f} times as large as that of `standard`, which wins on {held_out.wins}.
+For `archive`, the factor is {held_out_archive.lead:.2f}, with
+{held_out_archive.wins} wins. For tuned Parquet alone, the factors are
+{held_out.parquet:.2f} and {held_out_archive.parquet:.2f}. On {tuning.tables} tables used
+in tuning, the smallest result is {tuning.lead:.2f} and {tuning_archive.lead:.2f} times
+as large, with {tuning.wins} and {tuning_archive.wins} wins.
 """
+README_WIDTH = 100
+
+
+class Summary(NamedTuple):
+    """One level's geometric means on a set of tables."""
+
+    tables: int
+    lead: float  # the smallest competitor's size, divided by that of QRES
+    wins: int
+    parquet: float  # the same ratio for Parquet
 
 
 def parse_options() -> argparse.Namespace:
@@ -93,7 +109,8 @@ def report(options: argparse.Namespace, versions: str) -> Iterator[str]:
     commands = {"before": [options.before]} if options.before else {}
     commands["default"] = [options.qres]
     commands |= {
-        f"level {one}": [options.qres, "--level", one] for one in ("edge", "best")
+        f"level {one}": [options.qres, "--level", one]
+        for one in ("archive", "edge", "best")
     }
     commands = {name: [*words, "--threads", "1"] for name, words in commands.items()}
     benchmark = Benchmark(commands, options.cache, versions)
@@ -116,18 +133,29 @@ def report(options: argparse.Namespace, versions: str) -> Iterator[str]:
             yield from benchmark.tables(wanted, show_sizes)
 
 
-def write_lead(page: str) -> None:
-    """Copies the default level's summaries into the README."""
-    held_out, tuning, *_ = (
-        (count, f"{float(lead):.2f}", wins, f"{float(parquet):.2f}")
-        for count, lead, wins, parquet in re.findall(
-            r"wins of (\d+).*Parquet \| xz \|\n.*\n"
-            r"\| default \| (\S+) \| (\d+) .*\| (\S+) \(\d+\) \|[^|]*\|\n",
+def find_summaries(page: str, level: str) -> list[Summary]:
+    """Returns the summaries of the held-out and the tuning tables, in that order."""
+    return [
+        Summary(int(tables), float(lead), int(wins), float(parquet))
+        for tables, lead, wins, parquet in re.findall(
+            r"wins of (\d+).*Parquet \| xz \|\n(?:\|.*\n)+?"
+            rf"\| {level} \| (\S+) \| (\d+) .*\| (\S+) \(\d+\) \|[^|]*\|\n",
             page,
         )
+    ]
+
+
+def format_lead(page: str) -> str:
+    """Returns the README's paragraph on the default level and on `archive`."""
+    held_out, tuning, *_ = find_summaries(page, "default")
+    held_out_archive, tuning_archive, *_ = find_summaries(page, "level archive")
+    text = README_LEAD.format(
+        held_out=held_out,
+        tuning=tuning,
+        held_out_archive=held_out_archive,
+        tuning_archive=tuning_archive,
     )
-    block = README_LEAD.format(held_out=held_out, tuning=tuning)
-    figures.write_readme("run_real_tables.py", block)
+    return textwrap.fill(text, README_WIDTH) + "\n"
 
 
 def main() -> int:
@@ -147,7 +175,7 @@ def main() -> int:
     if options.write:
         page = "\n\n".join(paragraphs) + "\n"
         (HERE / "results/real_tables.md").write_text(page)
-        write_lead(page)
+        figures.write_readme("run_real_tables.py", format_lead(page))
     return 0
 
 

@@ -58,7 +58,7 @@ byte.
 The files are compressed as published, with timestamps, text and missing values.
 Sizes are in bytes. Each **/ xz** column divides the size of the QRES file by the
 size from `xz -9e`, so lower is better. Rows are sorted by the last column, worst
-first.
+first. It belongs to `standard`, the default level.
 """
 
 

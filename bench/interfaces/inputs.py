@@ -62,7 +62,7 @@ class Inputs:
                                 row_group_size=GROUP_ROWS)
         else:
             qres.write(path, rows, threads=1,
-                       level="quick" if path.stem == "quick" else "archive")
+                       level="quick" if path.stem == "quick" else None)
 
     def file(self, name: str) -> Path:
         """Writes the table on first use, in the format of the name's extensions."""

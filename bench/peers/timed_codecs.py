@@ -24,7 +24,8 @@ from real_tables.corpus_files import Array
 
 LEVELS = {
     "QRES quick": "quick",
-    "QRES default": "archive",
+    "QRES standard": "standard",
+    "QRES archive": "archive",
     "QRES best": "best",
     "QRES edge": "edge",
     "QRES fast": "fast",

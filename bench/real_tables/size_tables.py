@@ -51,10 +51,12 @@ def format_means(cases: list[Case]) -> str:
 
 
 def format_cliffs(cases: list[Case]) -> str:
+    faster = ["default", "level archive", "level edge"]
     rows = []
     for title, level, others, ratio in (
         ("default / level edge", "default", ["level edge"], 1.15),
-        ("level best / smaller of both", "level best", ["default", "level edge"], 1.01),
+        ("level archive / default", "level archive", ["default"], 1.01),
+        ("level best / smallest other level", "level best", faster, 1.01),
     ):
         ratios = [
             case.qres[level] / min(case.qres[one] for one in others) for case in cases
