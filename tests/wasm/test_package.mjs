@@ -49,6 +49,15 @@ test("level quick writes format 1.4, which the decoder reads", () => {
   assert.deepEqual(table.column(2), source.column(2));
 });
 
+test("the default level is standard, which writes format 1.5", () => {
+  const file = qres.compress(stations, { level: "standard" });
+
+  assertSameBytes(qres.compress(stations), file);
+  assert.deepEqual([...file.subarray(6, 8)], [1, 5]);
+  assertSameBytes(qres.text(file), stations);
+  assert.deepEqual(decoder.open(file).column(2), qres.open(stations).column(2));
+});
+
 test("a table has names, times and numbers", () => {
   const table = qres.open(stations, "stations.csv");
 

@@ -184,7 +184,8 @@ static void convert(const char *from, const char *to) {
 }
 
 int main(int argc, char **argv) {
-    static const char *const levels[] = {"fast", "edge", "best", "archive"};
+    static const char *const levels[] = {"fast", "edge", "best", "archive",
+                                         "standard"};
 
     if (argc == 3) {
         convert(argv[1], argv[2]);

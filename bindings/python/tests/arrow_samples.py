@@ -11,7 +11,8 @@ WORDS = ["", " ", "ok", "NA", "nan", "00123", "1.50", "true", "2025-06-01", "#x"
          "y" * 300]
 NAMES = ["", "a", "a_2", "c1", "time", "0", "#x", " b ", "T (°C)", "k=v;%41", "1\n2"]
 INTEGERS = [f"{sign}int{bits}" for sign in ("", "u") for bits in (8, 16, 32, 64)]
-GROUP_ROWS = {"fast": 16384, "edge": 16384, "best": 16384, "archive": 65536}
+GROUP_ROWS = {"fast": 16384, "edge": 16384, "best": 16384, "archive": 65536,
+              "standard": 65536}
 
 
 def pick(draw, items):
@@ -151,7 +152,7 @@ def random_shape(draw):
     if draw.random() < .8:
         return (pick(draw, list(GROUP_ROWS)), pick(draw, [0, 1, 7, 8, 9, 100, 1000]),
                 int(draw.integers(1, 9)))
-    level = pick(draw, ["fast", "fast", "fast", "edge", "best", "archive"])
+    level = pick(draw, ["fast", "fast", "fast", "edge", "best", "archive", "standard"])
     rows = GROUP_ROWS[level] + pick(draw, [-1, 0, 1, 1, 777])
     return level, rows, int(draw.integers(1, 4))
 

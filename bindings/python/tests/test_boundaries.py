@@ -18,7 +18,8 @@ from random_frames import KINDS
 GROUP, LARGE_GROUP = 1 << 14, 1 << 16  # rows; the latter is also a batch of `write`
 GROUP_CELLS = 1 << 21
 TEXT_BYTES = 1 << 24  # of a row group, and of what the appender encodes at once
-GROUP_ROWS = {"fast": GROUP, "edge": GROUP, "best": LARGE_GROUP, "archive": LARGE_GROUP}
+GROUP_ROWS = {"fast": GROUP, "edge": GROUP, "best": LARGE_GROUP, "archive": LARGE_GROUP,
+              "standard": LARGE_GROUP}
 
 
 def lookalikes(draw, rows):

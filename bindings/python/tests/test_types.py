@@ -148,10 +148,10 @@ def test_frames_own_their_values(directory):
 def test_default_level(directory):
     frame = {"a": np.random.default_rng(1).normal(size=3000).cumsum().round(2)}
     files = {}
-    for level in (None, "archive", "fast"):
+    for level in (None, "standard", "fast"):
         qres.write(directory / "a.qres", frame, level=level)
         files[level] = (directory / "a.qres").read_bytes()
-    assert files[None] == files["archive"] != files["fast"]
+    assert files[None] == files["standard"] != files["fast"]
 
 
 def test_masked_arrays(directory):
