@@ -43,7 +43,8 @@ def make_frame(draw, rows, edge):
     for i, column in enumerate(columns):
         can_be_null = not isinstance(column.dtype, np.dtype) or (
             column.dtype.kind in "fmM")
-        if can_be_null and draw.random() < .4:
+        # pandas cannot mask an Arrow dictionary that has no entries.
+        if can_be_null and draw.random() < .4 and column.notna().any():
             columns[i] = column.mask((np.arange(rows) < edge) == (draw.random() < .7))
     frame = pd.concat(columns, axis=1)
     frame.columns = draw.permutation(["a", "b", "version", "id", "1"]).tolist()

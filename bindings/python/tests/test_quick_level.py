@@ -7,6 +7,7 @@ Usage: test_quick_level.py TREE QRES. One TAP row per test.
 import json
 import subprocess
 import sys
+from pathlib import Path
 from unittest import TestCase
 
 import numpy as np
@@ -21,6 +22,8 @@ RNG = np.random.default_rng(61)
 WALKS = abs(RNG.normal(size=(70001, 5)).cumsum(0) % 240 - 120).round(2)
 NUMBERS = ("i1", "i2", "i4", "i8", "u1", "u2", "u4", "u8", "f2", "f4", "f8")
 FORMAT = b"\x89QRES\n\x01\x04"
+# 1,000 values of noise at level archive in format 1.4, which new tables no longer get.
+ARCHIVE = Path(__file__).parent / "frozen/archive-with-quick-page-1.4.qres"
 
 
 def check(array):
@@ -92,12 +95,13 @@ def test_appends_keep_the_level(folder):
         assert methods - {"constant"} == {"quick"}, column
 
 
-def test_default_files_do_not_become_quick(folder):
-    """They have the same format, and a row group of one row reveals no level."""
+def test_archive_files_do_not_become_quick(folder):
+    """They can have the same format, and a row group of one row reveals no level."""
     path, merged = folder / "a.qres", folder / "b.qres"
     frame = pd.DataFrame({"a": np.tile(WALKS[:500, 0], 16)})
     frame["time"] = pd.date_range("2025", periods=len(frame), freq="s")
-    qres.write(path, frame[:4000])
+    qres.write(path, frame[:0], level="quick")  # only for the format
+    qres.append(path, frame[:4000], level="archive")
     size = path.stat().st_size
     assert path.read_bytes().startswith(FORMAT)
     qres.append(path, frame[4000:4001])
@@ -118,19 +122,22 @@ def test_quick_pages_alone_do_not_decide_the_level(folder):
     noise = np.random.default_rng(3).laplace(0, 500, 1000).astype(int)
     for name, values in (("a.csv", noise), ("b.csv", np.tile(noise, 8))):
         pd.DataFrame({"a": values}).to_csv(folder / name, index=False)
-    for level, expected in (("archive", "transformed"), ("quick", "quick")):
+    quick = run("compress", "-q", "--level", "quick", "a.csv", "-o", "-")
+    archive = ARCHIVE.read_bytes()
+    for content, merged, appended in ((archive, "pipeline", "transformed"),
+                                      (quick, "quick", "quick")):
         for name in ("a.qres", "b.qres"):
-            run("compress", "-qf", "--level", level, "a.csv", "-o", name)
+            (folder / name).write_bytes(content)
         assert methods("a.qres") == {"quick"}
         run("merge", "-qf", "a.qres", "b.qres", "-o", "c.qres")
-        assert methods("c.qres") == {expected}
+        assert methods("c.qres") == {merged}
         run("append", "-q", "a.qres", "b.csv")
-        assert methods("a.qres") == {"quick", expected}
+        assert methods("a.qres") == {"quick", appended}
 
 
 def test_append_to_an_older_format(folder):
     path, frame = folder / "a.qres", pd.DataFrame({"a": WALKS[:200, 0]})
-    qres.write(path, frame)
+    qres.write(path, frame, level="edge")
     before = path.read_bytes()
     with TestCase().assertRaisesRegex(qres.QresError, "does not support level quick"):
         qres.append(path, frame, level="quick")

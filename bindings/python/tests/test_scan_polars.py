@@ -177,7 +177,9 @@ def test_daily_files_from_text_are_pruned(directory):
 
 def test_a_column_costs_its_pages_and_those_of_its_predictors(directory):
     jena = pl.read_csv(Path(sys.argv[1]) / "samples/jena.csv").drop("Date Time")
-    qres.write(directory / "a.qres", pl.concat([jena] * 30))
+    # `info` gives one set of predictors, so the row groups must resemble each other.
+    jena = pl.concat([jena] * 48).head(2 * 65536)
+    qres.write(directory / "a.qres", jena)
     columns = json.loads(command("info", "--json", directory / "a.qres"))[0]["columns"]
 
     def needed(i):
@@ -187,7 +189,7 @@ def test_a_column_costs_its_pages_and_those_of_its_predictors(directory):
     assert max(len(needed(i)) for i in range(jena.width)) > 2
     for i, name in enumerate(jena.columns):
         source = Counted(directory / "a.qres")
-        assert (qres.open(source)[name] == np.tile(jena[name], 30)).all()
+        assert (qres.open(source)[name] == jena[name].to_numpy()).all()
         assert abs(source.bytes - sum(columns[k]["bytes"] for k in needed(i))) < 16_000
 
 

@@ -141,7 +141,6 @@ def test_appends_keep_format_1_4(folder: Path) -> None:
     qres.append(path, frame[4000:])
     assert format_of(path) == (1, 4) and "pipeline" not in methods_of(path)
     identical(read(path), frame)
-    qres.merge(path)
     qres.merge(path, level="standard")
     assert format_of(path) == (1, 5)
     identical(read(path), frame)
@@ -151,7 +150,7 @@ def test_appends_to_a_released_default_file(folder: Path) -> None:
     path = folder / "a.qres"
     path.write_bytes((STORED / "station-archive.qres").read_bytes())
     before, frame = format_of(path), read(path)
-    text = subprocess.check_output([sys.argv[2], "decompress", path, "-o", "-"])
+    text = subprocess.check_output([sys.argv[2], "decompress", "-q", path, "-o", "-"])
     subprocess.run([sys.argv[2], "append", "-q", "--force", path, "-"], input=text,
                    check=True)
     assert format_of(path) == before and "pipeline" not in methods_of(path)
