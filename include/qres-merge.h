@@ -51,7 +51,10 @@ struct qres_deletion {
 struct qres_merge_plan {
     const char *output; /* NULL: rewrite the first input */
     uint64_t replaces;  /* 1: `output` may exist, and new rows may repeat */
-    /* As in qres_plan. NULL: "standard", or "quick" if the first input is. */
+    /*
+     * As in qres_plan. NULL: "quick" if the first input is, "archive" if it is
+     * and has format 1.5, and otherwise "standard".
+     */
     const char *level;
     uint64_t sorts;              /* 1: stable sort by timestamp, nulls last */
     uint64_t removes_duplicates; /* 1: keep the first of identical rows */
