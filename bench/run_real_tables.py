@@ -65,12 +65,12 @@ tables is `standard`."""
 README_LEAD = """\
 On [{held_out.tables} tables kept out of tuning](bench/results/real_tables.md), the
 smallest result of OpenZL, Pcodec, Vortex, Parquet and xz is on average
-{held_out.lead:.2f} times as large as that of `standard`, which wins on {held_out.wins}.
-For `archive`, the factor is {held_out_archive.lead:.2f}, with
+{held_out.lead:.2f} times as large as that of `standard`, which wins on
+{held_out.wins}. For `archive`, the factor is {held_out_archive.lead:.2f}, with
 {held_out_archive.wins} wins. For tuned Parquet alone, the factors are
-{held_out.parquet:.2f} and {held_out_archive.parquet:.2f}. On {tuning.tables} tables used
-in tuning, the smallest result is {tuning.lead:.2f} and {tuning_archive.lead:.2f} times
-as large, with {tuning.wins} and {tuning_archive.wins} wins.
+{held_out.parquet:.2f} and {held_out_archive.parquet:.2f}. On {tuning.tables} tables
+used in tuning, the smallest result is {tuning.lead:.2f} and {tuning_archive.lead:.2f}
+times as large, with {tuning.wins} and {tuning_archive.wins} wins.
 """
 README_WIDTH = 100
 
