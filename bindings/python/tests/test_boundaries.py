@@ -18,7 +18,8 @@ from random_frames import KINDS
 GROUP, LARGE_GROUP = 1 << 14, 1 << 16  # rows; the latter is also a batch of `write`
 GROUP_CELLS = 1 << 21
 TEXT_BYTES = 1 << 24  # of a row group, and of what the appender encodes at once
-GROUP_ROWS = {"fast": GROUP, "edge": GROUP, "best": LARGE_GROUP, "archive": LARGE_GROUP}
+GROUP_ROWS = {"fast": GROUP, "edge": GROUP, "best": LARGE_GROUP, "archive": LARGE_GROUP,
+              "standard": LARGE_GROUP}
 
 
 def lookalikes(draw, rows):
@@ -42,7 +43,8 @@ def make_frame(draw, rows, edge):
     for i, column in enumerate(columns):
         can_be_null = not isinstance(column.dtype, np.dtype) or (
             column.dtype.kind in "fmM")
-        if can_be_null and draw.random() < .4:
+        # pandas cannot mask an Arrow dictionary that has no entries.
+        if can_be_null and draw.random() < .4 and column.notna().any():
             columns[i] = column.mask((np.arange(rows) < edge) == (draw.random() < .7))
     frame = pd.concat(columns, axis=1)
     frame.columns = draw.permutation(["a", "b", "version", "id", "1"]).tolist()
