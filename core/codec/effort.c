@@ -24,9 +24,9 @@
     .pattern_uses_min = 8
 #define TABLE_SEARCH                                                           \
     BRIEF_SEARCH, BRIEF_TEXT,                                                  \
-        .quick_share = 100, .lanes_rows_min = 256, .key_share = 8,             \
-        .strong_share = 8, .reach_rows = 2048, .predicted_cost_min = 64,       \
-        .budget = 24, .reserve_share = 4, .step_share = 32, .page_share = 128, \
+        .quick_share = 100, .lanes_rows_min = 256, .strong_share = 8,          \
+        .reach_rows = 2048, .predicted_cost_min = 64, .budget = 24,            \
+        .reserve_share = 4, .step_share = 32, .page_share = 128,               \
         .match_share = 64, .match_bits = 32, .tiny_size = 240,                 \
         .leaf_rows_min = 256, .doubts_segments = 1, .grid_bits_min = 3,        \
         .rises_per_fall = 3, .folds = 1, .hope_share = 16,                     \
@@ -54,8 +54,8 @@ const struct effort qres_efforts[EFFORT_COUNT] = {
                       .match_share = 256, .match_bits = 32, .tiny_size = 240,
                       .range_rows_end = 2048, .hope_share = 8,
                       .grid_bits_min = 5, .rises_per_fall = 8},
-    [EFFORT_TABLE] = {TABLE_SEARCH, .relation_share = 32, .predictor_max = 3,
-                      .search_bits = 4},
+    [EFFORT_TABLE] = {TABLE_SEARCH, .key_share = 8, .relation_share = 32,
+                      .predictor_max = 3, .search_bits = 3},
     [EFFORT_STANDARD] = {TABLE_SEARCH, .relation_share = 8, .predictor_max = 2,
                          .search_bits = 64},
     [EFFORT_BEST] = {SYMBOL_SEARCH, .key_share = 4, .strong_share = 4,

@@ -15,21 +15,26 @@
 
 #include <string.h>
 
-#define ROWS_FACTOR     4   /* between row groups that share their relations */
-#define GROWTH_SHARE    4   /* by which a row's bytes may then rise */
-#define SEARCH_SIZE_MIN 512 /* bytes: a smaller page is not worth a search */
-#define TREE_WINDOW_MIN 2048 /* rows that can show what a search saves */
-#define QUICK_SHARE     16  /* that a quick page must be estimated to save */
-#define FLOAT_BITS_MIN  19  /* per change, of floats that may have segments */
-#define WINDOW_ROWS     512 /* that show whether they do */
-#define SEARCH_SHARE    32  /* that a search must save to be repeated */
+#define ROWS_FACTOR     4    /* between row groups that share their relations */
+#define GROWTH_SHARE    4    /* by which a row's bytes may then rise */
+#define SEARCH_SIZE_MIN 1024 /* bytes: a smaller page is not worth a search */
+#define TREE_WINDOW_MIN 4096 /* rows that can show what a search saves */
+#define QUICK_SHARE     16   /* that a quick page must be estimated to save */
+#define FLOAT_BITS_MIN  19   /* per change, of floats that may have segments */
+#define WINDOW_ROWS     512  /* that show whether they do */
+#define SEARCH_SHARE    32   /* that a search must save to be repeated */
+
+#define STEP_BIT(kind) (1u << QRES_TRANSFORM_##kind)
+#define INTEGER_STEPS                                                          \
+    (STEP_BIT(DECIMAL) | STEP_BIT(GRID) | STEP_BIT(DICTIONARY) |               \
+     STEP_BIT(FORMULA))
 
 struct row_group {
     struct qres_encoder *encoder;
     const struct gathered *group;
 };
 
-/* A page that is being encoded. Kept in the workbench: stack frames are small. */
+/* Kept in the workbench, because stack frames are small. */
 struct page_job {
     struct qres_transform_input input;
     struct qres_transform_input part; /* of the rows */
@@ -71,8 +76,8 @@ static int adopt_page(struct page_job *job, const struct qres_writer *page) {
 }
 
 /* Searches a tree of at most `size` bytes. Returns its size, or 0. */
-static size_t find_tree(struct page_job *job, struct qres_transform_input *input,
-                        size_t size) {
+static size_t find_tree(struct page_job *job,
+                        struct qres_transform_input *input, size_t size) {
     /* Pipeline pages have no signals for the leaves to read. */
     input->plan.signal_count = 0;
     input->plan.is_promising = 1;
@@ -102,11 +107,13 @@ static int is_tree_promising(struct page_job *job) {
     }
     qres_writer_init(&page, job->bench->trial, job->encoder->page_max);
     order->key = 0;
-    if (qres_pipeline_encode(part, job->encoder->effort, order, &page) != QRES_OK) {
+    if (qres_pipeline_encode(part, job->encoder->effort, order, &page) !=
+        QRES_OK) {
         page.position = 0;
     }
     order->key = 0;
-    return find_tree(job, part, page.position - page.position / SEARCH_SHARE) != 0;
+    return find_tree(job, part, page.position - page.position / SEARCH_SHARE) !=
+           0;
 }
 
 /* Returns 1 if a search saves enough to be repeated in the next row group. */
@@ -213,12 +220,8 @@ static void put_float_page(struct page_job *job, struct stream_column *stream) {
 
 /* Whether the pipeline found some order in floats, but no small integers. */
 static int has_costly_floats(const struct page_job *job,
-                             const struct stream_column *stream,
+                             const struct stream_column *stream, unsigned steps,
                              size_t changes) {
-    enum {
-        INTEGERS = 1 << QRES_TRANSFORM_DECIMAL | 1 << QRES_TRANSFORM_GRID |
-                   1 << QRES_TRANSFORM_DICTIONARY | 1 << QRES_TRANSFORM_FORMULA
-    };
     enum qres_type type = (enum qres_type)stream->column.type;
     const struct slot *slot = job->slot;
     size_t count = job->input.page.count;
@@ -228,7 +231,7 @@ static int has_costly_floats(const struct page_job *job,
         return 0;
     }
     return 8 * slot->size > FLOAT_BITS_MIN * changes ||
-           (qres_transform_steps(slot->memory, slot->size) & INTEGERS) == 0;
+           (steps & INTEGER_STEPS) == 0;
 }
 
 static void put_rivals(struct page_job *job, struct stream_column *stream) {
@@ -237,10 +240,12 @@ static void put_rivals(struct page_job *job, struct stream_column *stream) {
                                      input->column->type, 0};
     const struct slot *slot = job->slot;
     size_t changes = qres_pipeline_changes(input->cells, input->count);
+    unsigned steps = qres_transform_steps(slot->memory, slot->size);
     int is_large = slot->size >= SEARCH_SIZE_MIN;
-    int has_floats = is_large && has_costly_floats(job, stream, changes);
+    int has_floats = is_large && has_costly_floats(job, stream, steps, changes);
 
     if (qres_quick_may_fit(&quick, input->cells,
+                           (steps & STEP_BIT(DICTIONARY)) == 0,
                            slot->size - slot->size / QUICK_SHARE)) {
         (void)put_quick_page(job, stream, slot->size - 1);
     }
@@ -359,7 +364,7 @@ void qres_encoder_code_pipeline(struct qres_encoder *encoder,
                     group->row_count < encoder->related_rows / ROWS_FACTOR)) {
         return;
     }
-    /* Rows that cost more than the cheapest since then may have other relations. */
+    /* Rows that have become more costly may have other relations. */
     if (!is_new && row_bytes > limit + limit / GROWTH_SHARE) {
         is_new = 1;
         if (relate_columns(encoder, group)) {

@@ -180,8 +180,20 @@ static struct quick_encoder *begin_quick_page(const struct qres_quick *page,
 }
 
 int qres_quick_may_fit(const struct qres_quick *page, const int64_t *cells,
-                       size_t size) {
-    return begin_quick_page(page, cells)->direct.estimate < size;
+                       int tries_dictionary, size_t size) {
+    struct quick_encoder *encoder = begin_quick_page(page, cells);
+    size_t entry_count;
+
+    if (encoder->direct.estimate < size || !tries_dictionary) {
+        return encoder->direct.estimate < size;
+    }
+    entry_count = qres_quick_dictionary_build(encoder, &encoder->direct);
+    if (entry_count == 0) {
+        return 0;
+    }
+    qres_quick_plan(encoder, QRES_TYPE_I32, NULL, page->count,
+                    &encoder->indexes);
+    return encoder->indexes.estimate + entry_count / 2 < size;
 }
 
 int qres_quick_encode(const struct qres_quick *page, const int64_t *cells,

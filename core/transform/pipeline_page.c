@@ -3,8 +3,8 @@
  *
  * Module: transform. Spec: spec/pipeline.md 5 (informative).
  *
- * Each stage decides from a sample whether it applies. Nothing is encoded twice,
- * so stages work in place where they can.
+ * Each stage decides from a sample whether it applies. Nothing is encoded
+ * twice, so stages work in place where they can.
  */
 #include "pipeline_stages.h"
 
@@ -14,8 +14,8 @@
 #include <string.h>
 
 #define SAMPLES_SIZE    32768 /* bytes that a stage needs beside its split */
-#define STEP_BITS       96 /* about, of the headers of a step and its children */
-#define STAGE_COUNT_MIN 16 /* values: fewer do not pay for a step's header */
+#define STEP_BITS       96    /* about, of a step and its children */
+#define STAGE_COUNT_MIN 16    /* values: fewer do not pay for a step's header */
 
 /* In the order in which they apply. */
 enum {

@@ -302,7 +302,7 @@ static uint32_t weigh_filter(const struct passage *passage,
 
 /*
  * Interpolated and computed values need the exact weights of a line, a parabola
- * or a cubic. Replaces `weights` if one beats their bits, and returns the least.
+ * or a cubic. Replaces `weights` if one beats them. Returns the fewest bits.
  */
 static uint32_t try_polynomials(const struct passage *passage,
                                 struct regression *fit, uint32_t least,

@@ -281,5 +281,9 @@ void qres_pipeline_relate(const struct qres_transform_table *table,
         key.column = (uint16_t)found;
     }
     link_columns(survey, spare, survey + 1);
-    qres_relate_by_key(table, effort, is_text, &key, scratch);
+    /* Without a common key, a longer search seeks one for each column. */
+    qres_relate_by_key(
+        table, effort, is_text,
+        found == table->column_count && effort->key_share != 0 ? NULL : &key,
+        scratch);
 }

@@ -334,6 +334,7 @@ int qres_tokens_decode(const struct tree_step *step, const uint8_t *payload,
     unsigned class_count = count_classes(step->parameters);
     size_t size = (size_t)step->parameters[TOKEN_SIZE];
     struct qres_bit_reader in;
+    size_t end;
 
     qres_bit_reader_init(&in, payload, size);
     if (class_count == 0 || !read_tables(decoder, step, class_count, &in)) {
@@ -345,7 +346,9 @@ int qres_tokens_decode(const struct tree_step *step, const uint8_t *payload,
         return 0;
     }
     memcpy(decoder->stream, payload + in.position, size);
-    memset(decoder->stream + size, 0, 16);
+    /* Invalid tokens may read on, and must then not index by chance. */
+    end = sequence->count * decoder->log / 8;
+    memset(decoder->stream + size, 0, (end > size ? end - size : 0) + 16);
 #ifdef TOKEN_LOOPS_TWICE
     if (simd_is_available()) {
         return get_stream_quickly(decoder, sequence, size);

@@ -697,7 +697,7 @@ static uint32_t choose_order(const int64_t *values, size_t count,
     return bits;
 }
 
-/* Replaces the leaf in `step` by codes, if they need fewer than `size` bytes. */
+/* Sets `step` to codes, unless it has tokens that are smaller. */
 static void offer_codes(struct token_encoder *encoder, const int64_t *values,
                         size_t count, int64_t least, struct tree_step *step) {
     int64_t origin = find_centre(values, count);

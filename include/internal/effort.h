@@ -30,7 +30,7 @@ struct effort {
     /* Relations between columns. */
     uint8_t
         doubts_segments;    /* links ignore them, and a sample must show them */
-    uint8_t key_share;      /* of the rows that are sampled for keys */
+    uint8_t key_share;      /* of the rows, sampled for a column's own key */
     uint16_t reach_rows;    /* per column of a formula's reach; 0: no limit */
     uint8_t strong_share;   /* saved by one that precedes linear predictors */
     uint8_t relation_share; /* of its column that any relation must save */

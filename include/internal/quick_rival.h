@@ -8,8 +8,9 @@
 
 #include "qres/quick.h"
 
-/* Whether a sample suggests that the cells need fewer than `size` bytes. */
+/* Whether a sample suggests that the cells need fewer than `size` bytes. Trying
+ * a dictionary can take a pass over all cells. */
 int qres_quick_may_fit(const struct qres_quick *page, const int64_t *cells,
-                       size_t size);
+                       int tries_dictionary, size_t size);
 
 #endif

@@ -234,7 +234,7 @@ static uint64_t measure_level(struct segment_writer *writer, uint8_t level) {
     return size;
 }
 
-/* Level archive takes 5 to 15 times as long, so a sample must justify it. */
+/* Level archive takes several times as long, so a sample must justify it. */
 static void choose_level(struct segment_writer *writer) {
     uint64_t quick = measure_level(writer, QRES_LEVEL_QUICK);
 
