@@ -427,7 +427,8 @@ static void list_rules(struct token_encoder *encoder, unsigned class_number) {
 
     for (unsigned t = 0; t < table->count; t++) {
         uint32_t slots = table->slots[t];
-        uint32_t most = encoder->log + 1 - qres_bit_length64(slots);
+        /* With log + 1 as the first term, opt of LLVM 14 does not end. */
+        uint32_t most = qres_bit_length64(states) - qres_bit_length64(slots);
 
         rules[t] =
             (struct token_rule){(most << 16) - (slots << most), first - slots};
