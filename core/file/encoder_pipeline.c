@@ -23,6 +23,7 @@
 #define FLOAT_BITS_MIN  19   /* per change, of floats that may have segments */
 #define WINDOW_ROWS     512  /* that show whether they do */
 #define SEARCH_SHARE    32   /* that a search must save to be repeated */
+#define WIDE_COLUMNS    32   /* of a table whose constant pages add up */
 
 #define STEP_BIT(kind) (1u << QRES_TRANSFORM_##kind)
 #define INTEGER_STEPS                                                          \
@@ -155,14 +156,22 @@ static int put_quick_page(struct page_job *job, struct stream_column *stream,
 
 static int put_pipeline_page(struct page_job *job) {
     const struct qres_page_input *input = &job->input.page;
+    size_t width = qres_type_width((enum qres_type)input->column->type);
+    size_t limit = input->count * width;
     struct qres_writer page;
 
-    qres_writer_init(&page, job->bench->trial,
-                     input->count *
-                         qres_type_width((enum qres_type)input->column->type));
-    return memcmp(input->cells, input->cells + 1,
-                  (input->count - 1) * sizeof *input->cells) != 0 &&
-           qres_pipeline_encode(&job->input, job->encoder->effort,
+    /* A constant page is faster, but has a sample of the full width. */
+    if (memcmp(input->cells, input->cells + 1,
+               (input->count - 1) * sizeof *input->cells) == 0) {
+        if (job->encoder->schema.column_count < WIDE_COLUMNS ||
+            input->count >= TREE_WINDOW_MIN) {
+            return 0;
+        }
+        job->input.plan.keys[0] = 0;
+        limit = width;
+    }
+    qres_writer_init(&page, job->bench->trial, limit);
+    return qres_pipeline_encode(&job->input, job->encoder->effort,
                                 &job->bench->order, &page) == QRES_OK &&
            adopt_page(job, &page);
 }
@@ -279,7 +288,9 @@ static void put_page(void *context, uint32_t index, uint32_t worker) {
     if (group->row_count <=
             QRES_TRANSFORM_ROWS_MAX(encoder->schema.column_count) &&
         put_pipeline_page(job)) {
-        put_rivals(job, stream);
+        if (job->slot->size > sizeof(int64_t)) {
+            put_rivals(job, stream);
+        }
     } else if (!put_quick_page(job, stream, encoder->page_max)) {
         job->slot->error = QRES_E_ARG;
     }

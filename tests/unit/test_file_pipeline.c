@@ -408,6 +408,35 @@ static void the_widest_row_groups_have_no_steps(void **state) {
     }
 }
 
+static void wide_tables_have_short_constants(void **state) {
+    enum { WIDTH = 32, HEIGHT = 100 };
+    static struct qres_column columns[WIDTH];
+    const struct qres_encoder_config config = {.columns = columns,
+                                               .column_count = WIDTH,
+                                               .rows = HEIGHT,
+                                               .level = begin_table(state, 0),
+                                               .format = QRES_FORMAT_PIPELINE,
+                                               .transforms =
+                                                   QRES_TRANSFORMS_THOROUGH};
+    struct qres_encoder *encoder;
+    void *memory;
+
+    for (uint32_t i = 0; i < WIDTH; i++) {
+        columns[i].type = QRES_TYPE_I64;
+    }
+    encoder = begin_file(&config, &memory, &first);
+    for (size_t i = 0; i < WIDTH * HEIGHT; i++) {
+        qres_encoder_cells(encoder, i % WIDTH)[i / WIDTH] =
+            i % WIDTH == 0 ? INT64_MAX : 7;
+    }
+    assert_int_equal(qres_encoder_commit(encoder, HEIGHT), QRES_OK);
+    drain(encoder, &first);
+    end_file(encoder, memory, &first);
+    list_pages(&first, WIDTH);
+    assert_int_equal(first.methods[0], QRES_METHOD_CONSTANT);
+    assert_int_equal(first.page_sizes[1], 4);
+}
+
 #define AT_BOTH_LEVELS(rows, test)                                             \
     (rows_add(rows, #test ", standard", test, &levels[0]),                     \
      rows_add(rows, #test ", archive", test, &levels[1]))
@@ -423,5 +452,6 @@ int main(void) {
     AT_BOTH_LEVELS(&rows, no_page_exceeds_a_quick_page);
     AT_BOTH_LEVELS(&rows, a_smaller_quick_page_wins);
     AT_BOTH_LEVELS(&rows, the_widest_row_groups_have_no_steps);
+    AT_BOTH_LEVELS(&rows, wide_tables_have_short_constants);
     return rows_run("pipeline files", &rows);
 }

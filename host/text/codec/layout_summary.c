@@ -11,6 +11,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "digits.h"
 #include "number_format.h"
 #include "number_text.h"
 #include "table_layout.h"
@@ -51,7 +52,7 @@ static void compare_amount(const struct qres_layout_guard *guard, uint32_t from,
                            uint32_t end, uint32_t column,
                            struct summary_counts *counts) {
     struct qres_cell cell = summary_cell(guard, end, column);
-    double tolerance = 0.5 * pow(10, -qres_cell_count_decimals(cell));
+    double tolerance = 0.5 * qres_power_of_ten(-qres_cell_count_decimals(cell));
     double low = INFINITY;
     double high = -INFINITY;
     double sum = 0;
