@@ -17,7 +17,7 @@
 
 #define ROWS_FACTOR     4    /* between row groups that share their relations */
 #define GROWTH_SHARE    4    /* by which a row's bytes may then rise */
-#define SEARCH_SIZE_MIN 1024 /* bytes: a smaller page is not worth a search */
+#define SEARCH_SIZE_MIN 512  /* bytes: a smaller page is not worth a search */
 #define TREE_WINDOW_MIN 4096 /* rows that can show what a search saves */
 #define QUICK_SHARE     16   /* that a quick page must be estimated to save */
 #define FLOAT_BITS_MIN  19   /* per change, of floats that may have segments */
