@@ -251,10 +251,11 @@ static void put_ordered(struct pipeline *pipeline) {
         SCRATCH_ARRAY(&frame->scratch, struct tree_step, 1);
     struct sequence sorted = frame->root;
     const int64_t *cells = input->page.cells;
+    const uint8_t *keys = input->plan.keys;
 
-    *step = (struct tree_step){{1, input->plan.keys[0]}, QRES_TRANSFORM_KEY};
+    *step = (struct tree_step){{1, keys[0], keys[1]}, QRES_TRANSFORM_KEY};
     qres_step_put(step, PIPELINE_KIND_BITS, pipeline->out);
-    pipeline->operands = 1u << (input->plan.keys[0] - 1);
+    pipeline->operands = (1u << keys[0] | 1u << keys[1]) >> 1;
     pipeline->step_count++;
     sorted.depth = 1;
     sorted.rows = qres_frame_order(frame, &sorted, step)->rows;
@@ -262,7 +263,7 @@ static void put_ordered(struct pipeline *pipeline) {
         sorted.values[i] = cells[sorted.rows[i]];
     }
     qres_sequence_from_cells(&sorted);
-    put_sequence(pipeline, &sorted, FROM(0) & ~ONLY(PERIOD));
+    put_sequence(pipeline, &sorted, FROM(0));
 }
 
 size_t qres_pipeline_changes(const int64_t *cells, size_t count) {

@@ -17,11 +17,14 @@
 #define KEY_PROBES     128
 #define LINK_PROBES    512
 #define CANDIDATES_MAX 12
-#define KEYED_SHARE    8   /* of a column's bits that a key must save */
-#define TABLE_SHARE    32  /* likewise of the table's */
-#define JUDGES_MAX     32  /* about: the columns by which keys are compared */
-#define LINK_COST_MIN  128 /* Q8 bits per row of a column that is compared */
-#define NULL_BITS      4   /* between a null and a value */
+#define KEYED_SHARE    8    /* of a column's bits that a key must save */
+#define TABLE_SHARE    32   /* likewise of the table's */
+#define PAIR_SHARE     8    /* likewise, beyond the best single column */
+#define PAIR_REACH     8192 /* rows in which a pair of labels must recur */
+#define LABELS_MAX     4    /* columns that are combined in pairs */
+#define JUDGES_MAX     32   /* about: the columns by which keys are compared */
+#define LINK_COST_MIN  128  /* Q8 bits per row of a column that is compared */
+#define NULL_BITS      4    /* between a null and a value */
 
 /* Rows, each with an earlier one. */
 struct row_pairs {
@@ -30,8 +33,20 @@ struct row_pairs {
     size_t count;
 };
 
+/* Two columns, or the same one twice. */
+struct key {
+    uint16_t first;
+    uint16_t second;
+};
+
 struct table_survey {
     const struct qres_transform_table *table;
+    uint32_t stride; /* between the columns that judge keys */
+    int32_t cost;    /* of those, in Q8 bits per row */
+    int32_t gain;    /* of the best key; 0: there is none */
+    struct key best;
+    uint16_t labels[LABELS_MAX]; /* columns whose values recur */
+    unsigned label_count;
     struct row_pairs neighbours;
     struct row_pairs tried;
     struct row_pairs keyed;
@@ -119,31 +134,52 @@ static void survey_columns(struct table_survey *survey, int64_t *spare) {
 
 /* ---- the key ------------------------------------------------------------- */
 
+/* The rows between `row` and the next with the same key, or `rest`. */
+static size_t find_partner(const struct table_survey *survey, struct key key,
+                           size_t row, size_t rest) {
+    const int64_t *first = survey->table->cells[key.first] + row;
+    const int64_t *second = survey->table->cells[key.second] + row;
+    size_t end =
+        key.first == key.second || rest < PAIR_REACH ? rest : PAIR_REACH;
+
+    for (size_t i = 0; i < end; i++) {
+        i += qres_scan_find(second + 1 + i, end - i, *second);
+        if (i < end && first[1 + i] == *first) {
+            return i;
+        }
+    }
+    return rest;
+}
+
+enum pairing { KEY_UNIQUE, KEY_HELD, KEY_INTERLEAVED };
+
 /*
  * Pairs `count` probes with the next row that has the same key; those without
- * one keep their neighbour. Returns 0 if too many end up with their neighbour.
+ * one keep their neighbour. Gives up if too many end up with their neighbour.
  */
-static int pair_by_key(const struct table_survey *survey, uint32_t key,
-                       size_t count, struct row_pairs *pairs) {
-    const int64_t *cells = survey->table->cells[key];
+static enum pairing pair_by_key(const struct table_survey *survey,
+                                struct key key, size_t count,
+                                struct row_pairs *pairs) {
     size_t misses = 0;
     size_t held = 0;
 
     for (size_t i = 0; i < count; i++) {
         size_t next = survey->neighbours.rows[i];
         size_t rest = survey->table->row_count - next;
-        size_t distance = qres_scan_find(cells + next, rest, cells[next - 1]);
+        size_t distance = find_partner(survey, key, next - 1, rest);
 
         misses += distance == rest;
         held += distance == 0;
-        if (count == KEY_PROBES &&
-            (misses > 2 + i / 3 || held > 8 + i * 3 / 4)) {
-            return 0;
+        if (count == KEY_PROBES && misses > 2 + i / 3) {
+            return KEY_UNIQUE;
+        }
+        if (count == KEY_PROBES && held > 8 + i * 3 / 4) {
+            return KEY_HELD;
         }
         pairs->before[i] = (uint16_t)(next - 1);
         pairs->rows[i] = (uint16_t)(distance < rest ? next + distance : next);
     }
-    return 1;
+    return KEY_INTERLEAVED;
 }
 
 /* The Q8 bits per row that a key saves; 0 if that may be chance. */
@@ -166,51 +202,124 @@ _Static_assert(sizeof(struct table_survey) + QRES_LINK_WORK_SIZE <=
                    QRES_DIRECT_WORK_SIZE / 2,
                "work size");
 
-/* Returns the column of the best key among the measurements or among the
- * others, or the number of columns. */
-static uint32_t find_key(struct table_survey *survey, int of_measurements,
-                         int64_t *spare) {
-    uint32_t count = survey->table->column_count;
-    unsigned candidates = of_measurements ? 2 : CANDIDATES_MAX;
-    uint32_t stride = count / JUDGES_MAX | 1;
-    uint32_t best = count;
-    int32_t most = 0;
+/* Q8 bits per row that the tried pairs save in some columns outside a key. */
+static int32_t judge_pairs(const struct table_survey *survey, struct key key,
+                           int64_t *spare) {
+    int32_t gain = 0;
 
-    for (uint32_t i = 0; i < count; i += stride) {
-        most += survey->costs[i];
-    }
-    most /= of_measurements ? 4 : TABLE_SHARE;
-    for (uint32_t key = 0; key < count && candidates != 0; key++) {
-        int32_t gain = 0;
-
-        if (survey->costs[key] == 0 ||
-            is_measurement(&survey->table->columns[key]) != of_measurements ||
-            !pair_by_key(survey, key, KEY_PROBES, &survey->tried)) {
-            continue;
-        }
-        candidates--;
-        for (uint32_t j = 0; j < count; j += stride) {
-            gain += j != key ? gain_of(survey, j, &survey->tried, spare) : 0;
-        }
-        if (gain > most) {
-            most = gain;
-            best = key;
+    for (uint32_t i = 0; i < survey->table->column_count; i += survey->stride) {
+        if (i != key.first && i != key.second) {
+            gain += gain_of(survey, i, &survey->tried, spare);
         }
     }
-    return best;
+    return gain;
 }
 
-static void adopt_key(struct table_survey *survey, uint32_t key,
-                      int64_t *spare) {
+/* Makes a key the best one if it saves more than `least` and than the best. */
+static enum pairing offer_key(struct table_survey *survey, struct key key,
+                              int32_t least, int64_t *spare) {
+    enum pairing found = pair_by_key(survey, key, KEY_PROBES, &survey->tried);
+    int32_t gain =
+        found == KEY_INTERLEAVED ? judge_pairs(survey, key, spare) : 0;
+
+    if (gain > least && gain > survey->gain) {
+        survey->gain = gain;
+        survey->best = key;
+    }
+    return found;
+}
+
+/* Tries the measurements or the other columns, and notes the first labels. */
+static void try_columns(struct table_survey *survey, int of_measurements,
+                        int64_t *spare) {
+    unsigned candidates = of_measurements ? 2 : CANDIDATES_MAX;
+    int32_t least = survey->cost / (of_measurements ? 4 : TABLE_SHARE);
+
+    for (uint16_t i = 0; i < survey->table->column_count && candidates != 0;
+         i++) {
+        enum pairing found;
+
+        if (survey->costs[i] == 0 ||
+            is_measurement(&survey->table->columns[i]) != of_measurements) {
+            continue;
+        }
+        found = offer_key(survey, (struct key){i, i}, least, spare);
+        candidates -= found == KEY_INTERLEAVED;
+        if (found != KEY_UNIQUE && !of_measurements &&
+            survey->label_count < LABELS_MAX) {
+            survey->labels[survey->label_count++] = i;
+        }
+    }
+}
+
+/* Two labels may name a series, as a site and a device or variable do. */
+static void try_label_pairs(struct table_survey *survey, int64_t *spare) {
+    int32_t least = survey->gain + survey->cost / PAIR_SHARE;
+
+    for (unsigned second = 1; second < survey->label_count; second++) {
+        for (unsigned first = 0; first < second; first++) {
+            struct key key = {survey->labels[first], survey->labels[second]};
+
+            (void)offer_key(survey, key, least, spare);
+        }
+    }
+}
+
+/*
+ * Where unnamed devices take turns, any reading looks like a key. Its usual
+ * distance is then the period, which each column finds and gains more from.
+ */
+static int is_period_better(struct table_survey *survey, int64_t *spare) {
+    struct row_pairs *pairs = &survey->tried;
+    uint8_t votes[PERIOD_MAX + 1] = {0};
+    unsigned period = 0;
+
+    (void)pair_by_key(survey, survey->best, KEY_PROBES, pairs);
+    for (size_t i = 0; i < KEY_PROBES; i++) {
+        unsigned distance = (unsigned)(pairs->rows[i] - pairs->before[i]);
+
+        if (distance > 1 && distance <= PERIOD_MAX &&
+            ++votes[distance] > votes[period]) {
+            period = distance;
+        }
+    }
+    for (size_t i = 0; i < KEY_PROBES; i++) {
+        if (pairs->before[i] + period < survey->table->row_count) {
+            pairs->rows[i] = (uint16_t)(pairs->before[i] + period);
+        }
+    }
+    return period != 0 && judge_pairs(survey, survey->best, spare) >
+                              survey->gain + survey->cost / TABLE_SHARE;
+}
+
+/* Returns 1 if survey->best is a key for the row group. */
+static int find_key(struct table_survey *survey, int64_t *spare) {
+    survey->stride = survey->table->column_count / JUDGES_MAX | 1;
+    survey->cost = survey->gain = 0;
+    survey->label_count = 0;
+    for (uint32_t i = 0; i < survey->table->column_count; i += survey->stride) {
+        survey->cost += survey->costs[i];
+    }
+    try_columns(survey, 0, spare);
+    try_label_pairs(survey, spare);
+    if (survey->gain == 0) {
+        try_columns(survey, 1, spare);
+    }
+    return survey->gain != 0 && !is_period_better(survey, spare);
+}
+
+static void adopt_key(struct table_survey *survey, int64_t *spare) {
+    struct key key = survey->best;
+
     (void)pair_by_key(survey, key, survey->neighbours.count, &survey->keyed);
+    /* So they get no references, which would lengthen the chains of all. */
+    survey->costs[key.first] = survey->costs[key.second] = 0;
     for (uint32_t i = 0; i < survey->table->column_count; i++) {
-        int32_t gain = i != key ? gain_of(survey, i, &survey->keyed, spare) : 0;
+        int32_t gain = gain_of(survey, i, &survey->keyed, spare);
 
         survey->is_keyed[i] = gain != 0;
         survey->costs[i] -= gain;
     }
-    /* So it gets no references, which would lengthen the chains of all. */
-    survey->costs[key] = 0;
 }
 
 /* ---- linear predictors --------------------------------------------------- */
@@ -269,21 +378,26 @@ void qres_pipeline_relate(const struct qres_transform_table *table,
                               (uint8_t *)context->work +
                                   QRES_TRANSFORM_ENCODE_SIZE(table->row_count)};
     int64_t *spare = context->work;
-    struct shared_key key = {survey->costs, survey->is_keyed, 0};
-    uint32_t found;
+    struct shared_key key = {survey->costs, survey->is_keyed, {0}};
+    int has_key;
 
     survey->table = table;
     survey_columns(survey, spare);
-    found = find_key(survey, 0, spare);
-    found = found != table->column_count ? found : find_key(survey, 1, spare);
-    if (found != table->column_count) {
-        adopt_key(survey, found, spare);
-        key.column = (uint16_t)found;
+    has_key = find_key(survey, spare);
+    if (has_key) {
+        adopt_key(survey, spare);
+        key.columns[0] = survey->best.first;
+        key.columns[1] = survey->best.second;
     }
     link_columns(survey, spare, survey + 1);
+    /* The low bits of integers do count when a formula can save them. */
+    for (uint32_t i = 0; i < table->column_count; i++) {
+        if (survey->costs[i] != 0 && table->columns[i].type < QRES_TYPE_F32) {
+            survey->costs[i] += 256 * survey->floors[i];
+        }
+    }
     /* Without a common key, a longer search seeks one for each column. */
-    qres_relate_by_key(
-        table, effort, is_text,
-        found == table->column_count && effort->key_share != 0 ? NULL : &key,
-        scratch);
+    qres_relate_by_key(table, effort, is_text,
+                       !has_key && effort->key_share != 0 ? NULL : &key,
+                       scratch);
 }

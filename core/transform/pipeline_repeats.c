@@ -46,20 +46,24 @@ int qres_stage_period(struct passage *passage) {
     const struct sequence *sequence = &passage->sequence;
     struct candidate *candidate = &passage->candidate;
     size_t equal = 0;
+    size_t near = 0; /* unequal, but much closer than the neighbour */
     size_t period;
 
     if (!qres_detect_period(passage->search, sequence, candidate)) {
         return 0;
     }
-    /* Matches copy an exact cycle, such as that of a key, and decode faster. */
     period = (size_t)candidate->step.parameters[1];
     for (size_t i = 0; i < PROBE_COUNT; i++) {
         const int64_t *at =
             sequence->values + spread_index(i, sequence->count - period);
+        uint64_t distance = qres_abs64(qres_sub64_wrap(at[0], at[period]));
 
-        equal += at[0] == at[period];
+        equal += distance == 0;
+        near += distance != 0 &&
+                distance < qres_abs64(qres_sub64_wrap(at[0], at[1])) / 2;
     }
-    if (equal > PROBE_COUNT / 4) {
+    /* Matches copy a cycle of labels, also with gaps, and decode faster. */
+    if (equal > PROBE_COUNT / 4 && 3 * near <= PROBE_COUNT - equal) {
         return 0;
     }
     candidate->step.parameters[0] = 1;
@@ -194,6 +198,27 @@ static int matches_save(struct passage *passage,
         passage, qres_estimate_bits(search->frame.scratch, sequence), 16);
 }
 
+/* Whether the last values occur earlier, as in a cycle that exceeds a window. */
+static int has_repeated_end(const struct sequence *sequence) {
+    enum { LENGTH = 32 };
+    const int64_t *values = sequence->values;
+    size_t last = sequence->count - LENGTH;
+    size_t end = sequence->count - MATCH_WINDOW_MIN / 2;
+
+    if (sequence->count <= MATCH_WINDOW_MIN ||
+        qres_scan_leaps(values + last, LENGTH, 1) < LENGTH / 2) {
+        return 0;
+    }
+    for (size_t i = 0; i < end; i++) {
+        i += qres_scan_find(values + i, end - i, values[last]);
+        if (i < end &&
+            memcmp(values + i, values + last, LENGTH * sizeof *values) == 0) {
+            return 1;
+        }
+    }
+    return 0;
+}
+
 /* Matches are slow to find, so they must first pay in a window. */
 int qres_stage_matches(struct passage *passage) {
     struct scratch saved = passage->search->frame.scratch;
@@ -203,7 +228,9 @@ int qres_stage_matches(struct passage *passage) {
     if (count < MATCH_COUNT_MIN || qres_passage_bits(passage) < count / 2) {
         return 0;
     }
-    take_window(&window);
+    if (!has_repeated_end(&window)) {
+        take_window(&window);
+    }
     passage->candidate.stake =
         (size_t)((uint64_t)passage->bits / 8 * window.count / count);
     if (!qres_detect_matches(passage->search, &window, &passage->candidate) ||

@@ -228,11 +228,14 @@ void qres_transform_relate(const struct qres_transform_table *table,
 static void grant_key(struct linker *linker, const struct shared_key *key) {
     for (unsigned i = 0; i < linker->block.count; i++) {
         struct related_column *column = &linker->block.columns[i];
+        uint8_t *keys = column->plan->keys;
 
         column->cost = key->costs[column->index];
         if (key->is_keyed[column->index]) {
-            column->plan->keys[0] =
-                add_reference(linker, column->column, key->column);
+            keys[0] = add_reference(linker, column->column, key->columns[0]);
+        }
+        if (keys[0] != 0 && key->columns[1] != key->columns[0]) {
+            keys[1] = add_reference(linker, column->column, key->columns[1]);
         }
     }
 }

@@ -55,7 +55,7 @@ struct column_block {
 struct shared_key {
     const int32_t *costs;    /* [columns] as in related_column */
     const uint8_t *is_keyed; /* [columns] it gains from the key's order */
-    uint16_t column;
+    uint16_t columns[2];     /* equal if one column is the key */
 };
 
 /* Also sets the costs of the columns, which the search for formulas uses. */

@@ -481,17 +481,24 @@ const struct key_order *qres_frame_order(const struct page_frame *frame,
                                          const struct sequence *sequence,
                                          const struct tree_step *step) {
     const int64_t *keys = operand_cells(sequence, step->parameters[1]);
+    const uint16_t *references = frame->column->references;
+    int64_t second = step->parameters[2];
     struct key_order *order = frame->order;
     uint32_t key;
 
     if (order == NULL || keys == NULL || step->kind != QRES_TRANSFORM_KEY ||
-        step->parameters[0] == 0 || step->parameters[2] != 0 ||
-        sequence->depth > 1) {
+        step->parameters[0] == 0 || sequence->depth > 1 ||
+        (second != 0 && operand_cells(sequence, second) == NULL)) {
         return NULL;
     }
-    key = frame->column->references[step->parameters[1] - 1] + 1u;
+    key = references[step->parameters[1] - 1] + 1u;
+    key += second != 0 ? (references[second - 1] + 1u) << 16 : 0;
     if (order->key != key) {
         order->key = key;
+        if (second != 0) {
+            qres_sequence_keys(sequence, step, sequence->values);
+            keys = sequence->values;
+        }
         sort_rows(frame->scratch, keys, sequence->count, order);
     }
     return order;

@@ -160,8 +160,9 @@ void qres_frame_sibling(struct page_frame *frame, struct sequence *sequence,
 uint16_t *qres_sequence_sort(struct scratch *scratch, const int64_t *keys,
                              size_t count);
 
-/* Returns the order of all rows by an operand, which is computed once for the
- * row group. Returns NULL if a step and its sequence need another order. */
+/* Returns the order of all rows by a key, which is computed once for the row
+ * group and may overwrite the values. Returns NULL if a step and its sequence
+ * need another order. */
 const struct key_order *qres_frame_order(const struct page_frame *frame,
                                          const struct sequence *sequence,
                                          const struct tree_step *step);

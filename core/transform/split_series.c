@@ -10,7 +10,6 @@
 
 #include <string.h>
 
-#define PERIOD_MAX       128
 #define PERIOD_PROBES    24  /* values by which periods are compared */
 #define SERIES_COUNT_MIN 256 /* mean length of series that are stored apart */
 

@@ -10,6 +10,7 @@
 
 #include "internal/transform_search.h"
 
+#define PERIOD_MAX   128 /* rows, of the periods that are sought */
 #define CHILDREN_MAX 24
 #define WINDOW_SIZE  64   /* consecutive values in a sample */
 #define SAMPLE_MAX   1024 /* values */

@@ -14,7 +14,7 @@
 struct key_order {
     uint16_t *rows;   /* [count] sorted */
     uint16_t *places; /* [count] of each row in `rows` */
-    uint32_t key;     /* its column plus 1; set to 0 for a new row group */
+    uint32_t key;     /* names its columns; set to 0 for a new row group */
 };
 
 #define KEY_ORDER_SIZE(rows) ((size_t)(rows)*2 * sizeof(uint16_t))

@@ -93,7 +93,7 @@ static inline int trial_is_lossless(struct trial *t) {
 }
 
 /* Likewise for a pipeline page, which has no limit but its buffer. With
- * `shares_order`, the encoder and a further decoder keep the order of a key. */
+ * `shares_order`, a further decoder keeps the order of a key. */
 static inline int trial_pipeline_is_lossless(struct trial *t,
                                              unsigned shares_order) {
     size_t count = t->output.count;
@@ -107,9 +107,9 @@ static inline int trial_pipeline_is_lossless(struct trial *t,
     t->page = trial_allocate(capacity);
     t->input.page.level = QRES_LEVEL_STANDARD;
     qres_writer_init(&out, t->page, capacity);
-    is_same = qres_pipeline_encode(
-                  &t->input, qres_effort_from_level(QRES_LEVEL_STANDARD),
-                  shares_order ? &order : NULL, &out) == QRES_OK &&
+    is_same = qres_pipeline_encode(&t->input,
+                                   qres_effort_from_level(QRES_LEVEL_STANDARD),
+                                   &order, &out) == QRES_OK &&
               trial_decode(t, t->page, out.position) == QRES_OK &&
               memcmp(t->cells, t->output.cells, 8 * count) == 0;
     t->size = out.position;
