@@ -10,7 +10,6 @@
  */
 #include "encoder.h"
 
-#include "internal/quick_rival.h"
 #include "qres/hash.h"
 
 #include <string.h>
@@ -19,7 +18,6 @@
 #define GROWTH_SHARE    4    /* by which a row's bytes may then rise */
 #define SEARCH_SIZE_MIN 512  /* bytes: a smaller page is not worth a search */
 #define TREE_WINDOW_MIN 4096 /* rows that can show what a search saves */
-#define QUICK_SHARE     16   /* that a quick page must be estimated to save */
 #define FLOAT_BITS_MIN  19   /* per change, of floats that may have segments */
 #define WINDOW_ROWS     512  /* that show whether they do */
 #define SEARCH_SHARE    32   /* that a search must save to be repeated */
@@ -245,19 +243,13 @@ static int has_costly_floats(const struct page_job *job,
 
 static void put_rivals(struct page_job *job, struct stream_column *stream) {
     const struct qres_page_input *input = &job->input.page;
-    const struct qres_quick quick = {job->bench->work, input->count,
-                                     input->column->type, 0};
     const struct slot *slot = job->slot;
     size_t changes = qres_pipeline_changes(input->cells, input->count);
     unsigned steps = qres_transform_steps(slot->memory, slot->size);
     int is_large = slot->size >= SEARCH_SIZE_MIN;
     int has_floats = is_large && has_costly_floats(job, stream, steps, changes);
 
-    if (qres_quick_may_fit(&quick, input->cells,
-                           (steps & STEP_BIT(DICTIONARY)) == 0,
-                           slot->size - slot->size / QUICK_SHARE)) {
-        (void)put_quick_page(job, stream, slot->size - 1);
-    }
+    (void)put_quick_page(job, stream, slot->size - 1);
     if (is_large && !stream->is_searched_in_vain &&
         input->count >= QRES_TRANSFORM_ROWS_MIN &&
         8 * slot->size > job->encoder->effort->search_bits * changes) {

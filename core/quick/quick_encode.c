@@ -5,8 +5,6 @@
  */
 #include "quick_encoder.h"
 
-#include "internal/quick_rival.h"
-
 _Static_assert(sizeof(struct quick_encoder) + QUICK_ALIGNMENT <=
                    QRES_QUICK_WORK_SIZE,
                "work size");
@@ -120,7 +118,8 @@ static void write_sequence(struct quick_encoder *encoder,
                            struct qres_writer *out) {
     write_header(&sequence->header, out);
     encoder->patch = (uint64_t)sequence->header.null;
-    for (size_t first = 0; first < sequence->count; first += QUICK_TILE) {
+    for (size_t first = 0; first < sequence->count && out->error == QRES_OK;
+         first += QUICK_TILE) {
         size_t rows = quick_tile_rows(sequence->count, first);
         const int64_t *cells = encoder->cells;
 
@@ -161,10 +160,10 @@ static int write_dictionary(struct quick_encoder *encoder,
     return 1;
 }
 
-/* Plans the page without a dictionary. */
-static struct quick_encoder *begin_quick_page(const struct qres_quick *page,
-                                              const int64_t *cells) {
+int qres_quick_encode(const struct qres_quick *page, const int64_t *cells,
+                      struct qres_writer *out, size_t *null_count) {
     struct quick_encoder *encoder = quick_align(page->work);
+    struct quick_sequence *rows = &encoder->direct;
 
     QRES_ASSERT(page->count >= 1 && page->count <= QRES_ROWS_MAX);
     QRES_ASSERT(page->type < QRES_TYPE_BYTES);
@@ -175,32 +174,7 @@ static struct quick_encoder *begin_quick_page(const struct qres_quick *page,
         encoder->planes[plane] = encoder->values[plane] + QUICK_MARGIN;
     }
     qres_quick_plan(encoder, (enum qres_type)page->type, cells, page->count,
-                    &encoder->direct);
-    return encoder;
-}
-
-int qres_quick_may_fit(const struct qres_quick *page, const int64_t *cells,
-                       int tries_dictionary, size_t size) {
-    struct quick_encoder *encoder = begin_quick_page(page, cells);
-    size_t entry_count;
-
-    if (encoder->direct.estimate < size || !tries_dictionary) {
-        return encoder->direct.estimate < size;
-    }
-    entry_count = qres_quick_dictionary_build(encoder, &encoder->direct);
-    if (entry_count == 0) {
-        return 0;
-    }
-    qres_quick_plan(encoder, QRES_TYPE_I32, NULL, page->count,
-                    &encoder->indexes);
-    return encoder->indexes.estimate + entry_count / 2 < size;
-}
-
-int qres_quick_encode(const struct qres_quick *page, const int64_t *cells,
-                      struct qres_writer *out, size_t *null_count) {
-    struct quick_encoder *encoder = begin_quick_page(page, cells);
-    struct quick_sequence *rows = &encoder->direct;
-
+                    rows);
     if (write_dictionary(encoder, out)) {
         rows = &encoder->indexes;
     } else {

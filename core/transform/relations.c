@@ -249,11 +249,26 @@ void qres_transform_relate_with(const struct qres_transform_table *table,
     qres_relate_by_key(table, effort, is_text, NULL, scratch);
 }
 
+/* Whether a formula saves half of a column. */
+static int has_strong_formula(const struct column_block *block) {
+    for (unsigned i = 0; i < block->count; i++) {
+        const struct related_column *column = &block->columns[i];
+
+        for (unsigned kind = 0; kind <= RELATION_INTEGRAL; kind++) {
+            if (2 * column->relations[kind].gain > column->cost) {
+                return 1;
+            }
+        }
+    }
+    return 0;
+}
+
 void qres_relate_by_key(const struct qres_transform_table *table,
                         const struct effort *effort, const uint8_t *is_text,
                         const struct shared_key *key, struct scratch scratch) {
     struct linker *linker = SCRATCH_ARRAY(&scratch, struct linker, 1);
     struct column_block *block = &linker->block;
+    int has_formulas = 0;
 
     QRES_ASSERT(table->row_count >= QRES_TRANSFORM_ROWS_MIN &&
                 table->row_count <= QRES_ROWS_MAX);
@@ -271,8 +286,11 @@ void qres_relate_by_key(const struct qres_transform_table *table,
         } else if (block->count > 1) {
             qres_relate_keys(block);
         }
-        if (block->count > 1) {
+        /* The quickest search gives up on a wide table without formulas. */
+        if (block->count > 1 && (effort->key_share != 0 || has_formulas ||
+                                 first < 2 * BLOCK_COLUMNS)) {
             qres_relate_formulas(block);
+            has_formulas |= has_strong_formula(block);
         }
         if (table->is_thorough || !table->keeps_predictors) {
             grant_relations(linker, effort->strong_share, 0);

@@ -279,6 +279,68 @@ static void devices_cost_little_in_time_order(void **state) {
     assert_in_range(93 * first.size, 1, 100 * second.size);
 }
 
+/* Each of 6 sites has 8 devices, whose readings change by under 5 bits. */
+static void fill_sites(unsigned gap_share) {
+    int64_t readings[48];
+
+    for (unsigned series = 0; series < 48; series++) {
+        readings[series] = draw(900000);
+    }
+    for (uint32_t row = 0, turn = 0; row < groups->rows; turn++) {
+        if (gap_share == 0 || draw(gap_share) != 0) {
+            groups->cells[0][row] = turn / 8 % 6;
+            groups->cells[1][row] = turn % 8;
+            groups->cells[2][row++] = readings[turn % 48] += draw(21) - 10;
+        }
+    }
+}
+
+static void two_columns_name_a_device(void **state) {
+    uint8_t level = begin_table(state, ROWS);
+
+    fill_sites(5);
+    write_table(level, 1, &first);
+    assert_in_range(first.page_sizes[2], 1, ROWS * 5 / 8);
+}
+
+/* The second column is nearly constant for each device, so it resembles a key. */
+static void unnamed_devices_take_turns(void **state) {
+    uint8_t level = begin_table(state, ROWS);
+
+    fill_sites(0);
+    for (size_t row = 0; row < ROWS; row++) {
+        groups->cells[0][row] = 0;
+        groups->cells[1][row] =
+            row < 48 ? draw(400) : groups->cells[1][row - 48] + draw(3) - 1;
+    }
+    write_table(level, 1, &first);
+    assert_in_range(first.page_sizes[2], 1, ROWS * 5 / 8);
+}
+
+/* Each hour's value often equals that of the day before. */
+static void a_daily_cycle_drifts(void **state) {
+    uint8_t level = begin_table(state, ROWS);
+
+    for (size_t row = 0; row < ROWS; row++) {
+        groups->cells[0][row] =
+            row < 24 ? draw(300) : groups->cells[0][row - 24] + draw(3) - 1;
+    }
+    write_table(level, 1, &first);
+    assert_in_range(first.page_sizes[0], 1, ROWS * 2 / 8);
+}
+
+static void a_long_cycle_is_stored_once(void **state) {
+    enum { CYCLE = 2500 };
+    uint8_t level = begin_table(state, ROWS);
+
+    for (size_t row = 0; row < ROWS; row++) {
+        groups->cells[0][row] =
+            row < CYCLE ? draw(65536) : groups->cells[0][row - CYCLE];
+    }
+    write_table(level, 1, &first);
+    assert_in_range(first.page_sizes[0], 1, CYCLE * 9 / 4);
+}
+
 /* One of the first `count` columns must be derived from the others. */
 static void expect_one_cheap_page(const struct written *file, unsigned count) {
     size_t least = SIZE_MAX;
@@ -349,9 +411,7 @@ static void no_page_exceeds_a_quick_page(void **state) {
         write_table(QRES_LEVEL_QUICK, 1, &first);
         write_table(level, 1, &second);
         for (unsigned i = 0; i < COLUMNS; i++) {
-            size_t limit = first.page_sizes[i] + first.page_sizes[i] / 16;
-
-            if (second.page_sizes[i] > limit) {
+            if (second.page_sizes[i] > first.page_sizes[i]) {
                 print_error("seed %u, column %u: %zu bytes, quick %zu\n", seed,
                             i, second.page_sizes[i], first.page_sizes[i]);
                 excess_count++;
@@ -446,6 +506,10 @@ int main(void) {
 
     AT_BOTH_LEVELS(&rows, tables_round_trip_on_any_threads);
     AT_BOTH_LEVELS(&rows, devices_cost_little_in_time_order);
+    AT_BOTH_LEVELS(&rows, two_columns_name_a_device);
+    AT_BOTH_LEVELS(&rows, unnamed_devices_take_turns);
+    AT_BOTH_LEVELS(&rows, a_daily_cycle_drifts);
+    AT_BOTH_LEVELS(&rows, a_long_cycle_is_stored_once);
     AT_BOTH_LEVELS(&rows, a_delayed_copy_costs_little);
     AT_BOTH_LEVELS(&rows, a_product_costs_little);
     AT_BOTH_LEVELS(&rows, relations_are_renewed);

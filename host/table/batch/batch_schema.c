@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "qres/hash.h"
+
 int batch_schema_open(struct batch_schema *schema, uint32_t count) {
     memset(schema, 0, sizeof *schema);
     schema->fields = calloc((size_t)count + 1, sizeof *schema->fields);
@@ -172,9 +174,10 @@ static const char *field_problem(const struct qres_field *field,
     return problem_texts[find_problem(field->kind, logical)];
 }
 
+/* `hashes` has those of the earlier names, and receives this one's. */
 static int check_field(const struct qres_field *fields,
                        const struct qres_logical *logical, uint32_t column,
-                       struct fault *fault) {
+                       uint16_t *hashes, struct fault *fault) {
     const char *name = fields[column].name;
     const char *problem = field_problem(&fields[column], logical);
 
@@ -185,8 +188,9 @@ static int check_field(const struct qres_field *fields,
     if (problem != NULL) {
         return fault_set(fault, QRES_E_ARG, "column %.100s: %s", name, problem);
     }
+    hashes[column] = (uint16_t)qres_crc32c(0, name, strlen(name));
     for (uint32_t i = 0; i < column; i++) {
-        if (strcmp(fields[i].name, name) == 0) {
+        if (hashes[i] == hashes[column] && strcmp(fields[i].name, name) == 0) {
             return fault_set(
                 fault, QRES_E_ARG,
                 "duplicate column name \"%.100s\"; rename one of the columns",
@@ -227,6 +231,7 @@ int batch_schema_copy(struct batch_schema *schema,
                       const struct qres_logical *types, uint64_t count,
                       const char *note, struct fault *fault) {
     static const struct qres_logical plain;
+    uint16_t hashes[BATCH_COLUMNS_MAX];
     int result;
 
     memset(schema, 0, sizeof *schema);
@@ -240,7 +245,7 @@ int batch_schema_copy(struct batch_schema *schema,
     for (uint32_t i = 0; i < count && result == QRES_OK; i++) {
         const struct qres_logical *logical = types != NULL ? &types[i] : &plain;
 
-        result = check_field(fields, logical, i, fault);
+        result = check_field(fields, logical, i, hashes, fault);
         if (result == QRES_OK) {
             result = copy_field(schema, i, &fields[i], logical);
         }
