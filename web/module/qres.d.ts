@@ -6,7 +6,7 @@ export type { Logical, OpenOptions, TimeUnit };
 export interface CompressOptions {
     /** The file name to show in error messages. Default: "file". */
     name?: string;
-    /** Default: "archive". `CompressSettings` also accepts "quick". */
+    /** Default: "standard". `CompressSettings` accepts it, and "quick". */
     level?: "fast" | "edge" | "best" | "archive";
     /**
      * Absolute error bound for all columns ("0.05") or for each column
@@ -15,10 +15,11 @@ export interface CompressOptions {
     maxError?: string;
 }
 /**
- * For files: "quick" (the fastest), "archive" (the default) or "best" (the
- * smallest). For devices: "edge" or "fast". Levels may be added.
+ * For files: "quick" (the fastest), "standard" (the default), "archive"
+ * (smaller, and slower to write) or "best" (the smallest). For devices: "edge"
+ * or "fast". Levels may be added.
  */
-export type Level = "fast" | "edge" | "best" | "archive" | "quick";
+export type Level = "fast" | "edge" | "best" | "archive" | "quick" | "standard";
 /** `CompressOptions` with every level. */
 export type CompressSettings = Omit<CompressOptions, "level"> & {
     level?: Level;

@@ -1,0 +1,1 @@
+var e=new URL(`jena-DD_lQjEP.qres`,import.meta.url).href;export{e as t};

@@ -1,1 +1,0 @@
-var e=new URL(`jena-BqmYxh5i.qres`,import.meta.url).href;export{e as t};
