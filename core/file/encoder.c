@@ -166,7 +166,8 @@ int qres_encoder_push(struct qres_encoder *encoder, const uint8_t *rows,
         return QRES_E_STATE;
     }
     while (error == QRES_OK && *taken < row_count && encoder->out_end == 0) {
-        size_t tile = LOAD_TILE_SIZE / encoder->row_size + LOAD_TILE_ROWS_MIN;
+        size_t tile =
+            (size_t)LOAD_TILE_SIZE / encoder->row_size + LOAD_TILE_ROWS_MIN;
         size_t room = encoder->rows - encoder->row_count;
         size_t count = row_count - *taken < room ? row_count - *taken : room;
 

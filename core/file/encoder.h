@@ -97,25 +97,25 @@ struct qres_encoder {
     uint64_t offset; /* file offset of what comes next */
     uint64_t schema_offset;
     uint64_t index_offset; /* of the last INDEX, 0 = none */
-    uint64_t row_bytes_q8; /* the least since the references were found */
-    size_t row_size;
     struct qres_crew crew;
     task_graph_run *run_graph; /* or NULL */
     struct qres_prior prior;   /* of all columns */
     uint32_t rows;
     uint32_t row_count;    /* pushed of the next group */
     uint32_t related_rows; /* of the row group that showed the references */
+    uint32_t row_bytes_q8; /* the least since they were found */
+    uint16_t row_size;     /* of the samples */
     uint16_t page;         /* the column that is pulled */
     uint16_t gathered;     /* groups */
     uint16_t emitted;      /* of them */
     uint16_t mended;       /* pages; so many and more */
     uint16_t format;       /* that the magic tells */
-    uint8_t group_count;   /* that were written: 0, 1, or 2 for more */
     uint8_t level;
-    uint8_t finished;  /* enum encoder_end */
     uint8_t ring_size; /* at most 2 * QRES_WORKERS_MAX */
     /* Bits, because qres_encoder_size has this struct on the stack. */
-    _Bool no_cross : 1;   /* no column refers to another */
+    unsigned group_count : 2; /* that were written: 0, 1, or 2 for more */
+    unsigned finished : 2;    /* enum encoder_end */
+    _Bool no_cross : 1;       /* no column refers to another */
     _Bool linked : 1;     /* references were looked for, or are not wanted */
     _Bool checks : 1;     /* what it wrote */
     _Bool schema_due : 1; /* columns were changed */

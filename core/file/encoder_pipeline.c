@@ -290,7 +290,7 @@ static void put_page(void *context, uint32_t index, uint32_t worker) {
 }
 
 /* Returns the Q8 bytes per row of all pages but those of type bytes. */
-static uint64_t put_pages(struct qres_encoder *encoder,
+static uint32_t put_pages(struct qres_encoder *encoder,
                           const struct gathered *group) {
     struct row_group task = {encoder, group};
     uint64_t size = 0;
@@ -304,7 +304,7 @@ static uint64_t put_pages(struct qres_encoder *encoder,
             size += group->slots[i].size;
         }
     }
-    return 256 * size / group->row_count;
+    return (uint32_t)(256 * size / group->row_count);
 }
 
 /* ---- relations ----------------------------------------------------------- */
@@ -354,8 +354,8 @@ void qres_encoder_code_pipeline(struct qres_encoder *encoder,
     int is_new = !encoder->no_cross &&
                  (!encoder->linked ||
                   group->row_count / ROWS_FACTOR > encoder->related_rows);
-    uint64_t limit = encoder->row_bytes_q8;
-    uint64_t row_bytes;
+    uint32_t limit = encoder->row_bytes_q8;
+    uint32_t row_bytes;
 
     if (is_new) {
         (void)relate_columns(encoder, group);

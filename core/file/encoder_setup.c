@@ -395,8 +395,10 @@ int qres_encoder_init(struct qres_encoder **encoder_out,
         stream->column.reference_count = 0;
         stream->column.prior = config->prior.bytes;
         keep_column(encoder, &stream->column);
-        encoder->row_size +=
-            qres_type_width((enum qres_type)config->columns[i].type);
+        encoder->row_size =
+            (uint16_t)(encoder->row_size +
+                       qres_type_width(
+                           (enum qres_type)config->columns[i].type));
     }
     choose_effort(config, encoder->effort);
     encoder->crew = config->crew;
@@ -484,8 +486,10 @@ int qres_encoder_change(struct qres_encoder *encoder, uint32_t index,
     column.reference_count = 0;
     encoder->linked = encoder->no_cross;
     keep_column(encoder, &column);
-    encoder->row_size += qres_type_width((enum qres_type)column.type) -
-                         qres_type_width((enum qres_type)stream->column.type);
+    encoder->row_size =
+        (uint16_t)(encoder->row_size +
+                   qres_type_width((enum qres_type)column.type) -
+                   qres_type_width((enum qres_type)stream->column.type));
     stream->column = column;
     take_front(encoder, stream);
     encoder->schema_due = 1;

@@ -22,6 +22,7 @@
 struct regression {
     int64_t terms[TERMS_MAX + 1][PROBES_MAX];
     int64_t residuals[PROBES_MAX];
+    int64_t sums[TERMS_MAX][TERMS_MAX + 1]; /* of products */
     soft_float normal[TERMS_MAX][TERMS_MAX + 1];
     size_t term_count;
     size_t count;
@@ -44,8 +45,8 @@ static uint64_t usual_size(const int64_t *values, size_t count) {
 static void sum_products(struct regression *fit) {
     size_t last = fit->term_count;
     uint64_t usual = usual_size(fit->terms[last], fit->count);
-    int64_t sums[TERMS_MAX][TERMS_MAX + 1] = {{0}};
 
+    memset(fit->sums, 0, sizeof fit->sums);
     for (size_t i = 0; i < fit->count; i++) {
         int64_t scaled[TERMS_MAX + 1] = {0};
         uint64_t size = 4 * usual;
@@ -65,14 +66,15 @@ static void sum_products(struct regression *fit) {
         }
         for (size_t j = 0; j < last; j++) {
             for (size_t k = j; k <= last; k++) {
-                sums[j][k] += scaled[j] * scaled[k];
+                fit->sums[j][k] += scaled[j] * scaled[k];
             }
         }
     }
     for (size_t j = 0; j < last; j++) {
         for (size_t k = 0; k <= last; k++) {
             fit->normal[j][k] = soft_make(
-                (k < j ? sums[k][j] : sums[j][k]) + (j == k) * 4096, 0);
+                (k < j ? fit->sums[k][j] : fit->sums[j][k]) + (j == k) * 4096,
+                0);
         }
     }
 }

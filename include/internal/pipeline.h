@@ -21,7 +21,9 @@ struct key_order {
 
 /* An order of up to `rows` rows, in KEY_ORDER_SIZE(rows) bytes. */
 static inline struct key_order key_order_at(void *memory, size_t rows) {
-    return (struct key_order){memory, (uint16_t *)memory + rows, 0};
+    struct key_order order = {(uint16_t *)memory, (uint16_t *)memory + rows, 0};
+
+    return order;
 }
 
 /* Like qres_transform_decode; `order` may be NULL. */
