@@ -122,7 +122,10 @@ add_wasm_objects(host_objects host ${sources} c/no_files.c
 file(GLOB module_sources CONFIGURE_DEPENDS c/module_*.c)
 add_wasm_objects(module_objects module ${module_sources})
 add_wasm_objects(override module port/no_link_extras.c)
-set(smaller --low-memory-unused -ocimfs=40 --flatten --rereloop -Oz --dealign -Oz)
+set(rebuild_loops --flatten --rereloop -Oz --dealign -Oz)
+set(smaller --low-memory-unused -ocimfs=40 ${rebuild_loops} ${rebuild_loops}
+  --merge-locals --coalesce-locals --reorder-locals --vacuum
+  --generate-stack-ir --optimize-stack-ir)
 add_wasm_program(program qres LAST -inline-threshold=-14700 OVERRIDE ${override}
   BITCODE ${module_objects} ${host_objects} ${core_objects})
 add_wasm_module(qres ${program} ${table_objects})

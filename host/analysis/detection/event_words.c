@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "digits.h"
+
 #define JUMPS 4 /* times as far off as its mean */
 
 /*
@@ -17,9 +19,12 @@
  */
 static int decimals_of(const struct sensor *sensor, double value) {
     int own = (int)sensor->decimals + 1;
-    int figures = fabs(value) > 0 ? 3 - (int)floor(log10(fabs(value))) : own;
+    int decimals = own;
 
-    return figures > own ? own : figures < 0 ? 0 : figures;
+    while (decimals > 0 && fabs(value) >= qres_power_of_ten(4 - decimals)) {
+        decimals--;
+    }
+    return decimals;
 }
 
 static void write_suspicion(const struct watcher *watcher,
