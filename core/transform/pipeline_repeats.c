@@ -198,7 +198,7 @@ static int matches_save(struct passage *passage,
         passage, qres_estimate_bits(search->frame.scratch, sequence), 16);
 }
 
-/* Whether the last values occur earlier, as in a cycle that exceeds a window. */
+/* Whether the last values occur earlier, as in a cycle beyond the window. */
 static int has_repeated_end(const struct sequence *sequence) {
     enum { LENGTH = 32 };
     const int64_t *values = sequence->values;

@@ -303,7 +303,7 @@ static void two_columns_name_a_device(void **state) {
     assert_in_range(first.page_sizes[2], 1, ROWS * 5 / 8);
 }
 
-/* The second column is nearly constant for each device, so it resembles a key. */
+/* The second column barely changes for each device, so it resembles a key. */
 static void unnamed_devices_take_turns(void **state) {
     uint8_t level = begin_table(state, ROWS);
 
