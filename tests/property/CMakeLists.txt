@@ -205,7 +205,7 @@ endif()
 set(hostile ${Python3_EXECUTABLE}
     ${CMAKE_CURRENT_SOURCE_DIR}/hostile_command.py $<TARGET_FILE:qres>
     $<TARGET_FILE:peak>)
-foreach(row "files 200 4000" "bombs 1 1" "kill 20 200" "stream 20 300")
+foreach(row "files 200 4000" "bombs 1 1" "kill 20 200" "stream 50 300")
   string(REPLACE " " ";" row ${row})
   list(GET row 0 mode)
   list(GET row 1 count)
