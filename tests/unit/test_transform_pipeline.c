@@ -16,7 +16,7 @@
 #define HEAD(kind, count) (32 * (count) + QRES_TRANSFORM_##kind)
 #define LONG(kind, count)                                                      \
     (HEAD(kind, count) % 128 + 128), HEAD(kind, count) / 128
-#define P(value)   ((value) < 0 ? -2 * (value)-1 : 2 * (value))
+#define P(value)   ((uint8_t)((value) < 0 ? -2 * (value)-1 : 2 * (value)))
 #define ALL(value) HEAD(CONSTANT, 1), P(value)
 
 /* Tables whose only weight is 1, and a stream of four states that are 0. */
