@@ -177,20 +177,14 @@ static int choose_merged_level(struct merge_job *merge, unsigned format) {
     /* An append must not make the file require a reader of pipeline pages. */
     bool keeps_methods = format < QRES_FORMAT_PIPELINE &&
                          (keeps_level || request->adds_columns_only);
-    uint8_t usual = keeps_methods ? QRES_LEVEL_ARCHIVE : QRES_LEVEL_STANDARD;
 
-    pack->level = usual;
+    pack->level = keeps_methods ? QRES_LEVEL_ARCHIVE : QRES_LEVEL_STANDARD;
     if (request->plan.level != NULL) {
         RETURN_IF_ERROR(
             level_choose(request->plan.level, &pack->level, &merge->fault));
     } else if (keeps_level ||
                (format >= QRES_FORMAT_QUICK && !merge->first->is_converted)) {
         RETURN_IF_ERROR(keep_append_level(merge));
-        /* In format 1.4, archive was the default and not a choice. */
-        if (!keeps_level && format == QRES_FORMAT_QUICK &&
-            pack->level != QRES_LEVEL_QUICK) {
-            pack->level = usual;
-        }
     }
     if (keeps_methods && pack->level != QRES_LEVEL_STANDARD) {
         pack->format = QRES_FORMAT_QUICK;
