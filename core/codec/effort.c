@@ -55,7 +55,7 @@ const struct effort qres_efforts[EFFORT_COUNT] = {
                       .range_rows_end = 2048, .hope_share = 8,
                       .grid_bits_min = 5, .rises_per_fall = 8},
     [EFFORT_TABLE] = {TABLE_SEARCH, .key_share = 8, .relation_share = 32,
-                      .predictor_max = 3, .search_bits = 3},
+                      .predictor_max = 3, .search_bits = 0},
     [EFFORT_STANDARD] = {TABLE_SEARCH, .relation_share = 8, .predictor_max = 2,
                          .search_bits = 64},
     [EFFORT_BEST] = {SYMBOL_SEARCH, .key_share = 4, .strong_share = 4,

@@ -16,12 +16,15 @@
 
 #define ROWS_FACTOR     4    /* between row groups that share their relations */
 #define GROWTH_SHARE    4    /* by which a row's bytes may then rise */
-#define SEARCH_SIZE_MIN 512  /* bytes: a smaller page is not worth a search */
+#define FLOAT_SIZE_MIN  512  /* bytes of a page that may become ordinary */
 #define TREE_WINDOW_MIN 4096 /* rows that can show what a search saves */
 #define FLOAT_BITS_MIN  19   /* per change, of floats that may have segments */
 #define WINDOW_ROWS     512  /* that show whether they do */
 #define SEARCH_SHARE    32   /* that a search must save to be repeated */
 #define WIDE_COLUMNS    32   /* of a table whose constant pages add up */
+
+/* Rows times bytes of a page that is worth the fixed cost of a search. */
+#define SEARCH_WEIGHT_MIN ((uint64_t)2 << 20)
 
 #define STEP_BIT(kind) (1u << QRES_TRANSFORM_##kind)
 #define INTEGER_STEPS                                                          \
@@ -45,6 +48,9 @@ struct page_job {
     struct slot *slot;
 };
 
+_Static_assert(SEARCH_WEIGHT_MIN > sizeof(int64_t) * QRES_TRANSFORM_ROWS_MIN *
+                                       QRES_TRANSFORM_ROWS_MIN,
+               "a searched page has enough rows");
 _Static_assert(sizeof(struct page_job) <= PAGE_TRIAL_SIZE, "workbench");
 
 /* ---- pages --------------------------------------------------------------- */
@@ -234,6 +240,7 @@ static int has_costly_floats(const struct page_job *job,
     size_t count = job->input.page.count;
 
     if (type < QRES_TYPE_F32 || stream->given || count < WINDOW_ROWS ||
+        slot->size < FLOAT_SIZE_MIN ||
         slot->size > count * qres_type_width(type) * 3 / 4) {
         return 0;
     }
@@ -246,12 +253,11 @@ static void put_rivals(struct page_job *job, struct stream_column *stream) {
     const struct slot *slot = job->slot;
     size_t changes = qres_pipeline_changes(input->cells, input->count);
     unsigned steps = qres_transform_steps(slot->memory, slot->size);
-    int is_large = slot->size >= SEARCH_SIZE_MIN;
-    int has_floats = is_large && has_costly_floats(job, stream, steps, changes);
+    int has_floats = has_costly_floats(job, stream, steps, changes);
 
     (void)put_quick_page(job, stream, slot->size - 1);
-    if (is_large && !stream->is_searched_in_vain &&
-        input->count >= QRES_TRANSFORM_ROWS_MIN &&
+    if (!stream->is_searched_in_vain &&
+        (uint64_t)input->count * slot->size >= SEARCH_WEIGHT_MIN &&
         8 * slot->size > job->encoder->effort->search_bits * changes) {
         stream->is_searched_in_vain = !search_tree(job);
     }
