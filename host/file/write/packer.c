@@ -148,6 +148,7 @@ int packer_open(struct packer *packer, const struct pack_job *job,
         config->columns[config->column_count - 1].type == QRES_TYPE_BYTES;
     RETURN_IF_ERROR(pack_fail(fault, qres_encoder_size(config, &size)));
     packer->memory = malloc(size);
+    packer->memory_size = size;
     if (packer->memory == NULL) {
         return fault_set(fault, QRES_E_MEMORY, "out of memory");
     }

@@ -190,6 +190,7 @@ int pack_table(const struct pack_job *job, struct pack_counts *counts,
 struct packer {
     struct qres_encoder *encoder;
     void *memory;
+    size_t memory_size;
     struct output *out;
     const struct bound_samples *bound; /* of samples; or NULL */
     struct qres_buffer trailer;        /* chunks to write just before END */

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base_platform.h"
 #include "fault.h"
 #include "internal/encoder_borrow.h"
 #include "native_only.h"
@@ -25,6 +26,8 @@
 
 /* Fewer cells are not worth starting a thread. */
 #define BACKGROUND_CELLS_MIN 32768
+/* A table of so many cells spends a tenth of its time in page faults. */
+#define HUGE_CELLS_MIN (1 << 19)
 
 #define UNIX_TIME_MIN 631152000.0
 #define UNIX_TIME_END 4102444800.0
@@ -327,6 +330,8 @@ static int begin_chunks(struct typed_packer *packer,
                                          .note_size = sizeof note,
                                          .needs = TYPED_FORMAT};
     struct qres_buffer records = {0};
+    bool is_only = rows->count != 0 && rows->count == packer->row_total &&
+                   rows->count < packer->group_rows;
     int result;
 
     if (NATIVE_ONLY(packer->chooses_time || packer->job.tail != NULL)) {
@@ -348,8 +353,7 @@ static int begin_chunks(struct typed_packer *packer,
     config.blob_max = (size_t)count * (packer->group_rows / 8 + 16) +
                       (packer->has_strings ? TYPED_STRINGS_MAX / 4 * 5 : 0);
     packer->job.group = packer->group_rows;
-    if (NATIVE_ONLY(rows->count != 0 && rows->count == packer->row_total &&
-                    rows->count < packer->group_rows)) {
+    if (NATIVE_ONLY(is_only)) {
         fit_only_group(packer, rows, &config);
     }
     if (packer->job.tail == NULL) {
@@ -362,6 +366,11 @@ static int begin_chunks(struct typed_packer *packer,
     }
     if (result == QRES_OK) {
         result = packer_open(&packer->packer, &packer->job, &config, fault);
+    }
+    if (NATIVE_ONLY(result == QRES_OK && is_only &&
+                    rows->count * count >= HUGE_CELLS_MIN)) {
+        platform_hint_huge_pages(packer->packer.memory,
+                                 packer->packer.memory_size);
     }
     qres_buffer_free(&records);
     return result;
