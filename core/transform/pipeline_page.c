@@ -19,12 +19,14 @@
 
 /* In the order in which they apply. */
 enum {
+    MORE_KEYS,
     NULLS,
     CLOCK,
     PERIOD,
     RUNS,
     DECIMAL,
     EXACT_FORMULA,
+    OUTLIERS,
     DIVISOR,
     DICTIONARY,
     HELD,
@@ -73,12 +75,14 @@ struct stage {
     }
 
 static const struct stage stages[STAGE_COUNT] = {
+    [MORE_KEYS] = STAGE(more_keys, KEY, 0, 0, 0),
     [NULLS] = STAGE(nulls, SPARSE, 2, 0, LISTS),
     [CLOCK] = STAGE(clock, DELTA, 0, BELOW(USUAL), 0),
     [PERIOD] = STAGE(period, PERIOD, 0, 0, 0),
     [RUNS] = STAGE(runs, RUNS, 1, ONLY(HELD), LISTS),
     [DECIMAL] = STAGE(decimal, DECIMAL, 0, 0, RESTS),
     [EXACT_FORMULA] = STAGE(exact_formula, FORMULA, 0, BELOW(PREDICT), 0),
+    [OUTLIERS] = STAGE(outliers, PARTITION, 1, 0, LISTS),
     [DIVISOR] = STAGE(divisor, DIVIDE, 0, 0, RESTS),
     [DICTIONARY] =
         STAGE(dictionary, DICTIONARY, 1, NUMBERS | ONLY(FORMULA), ENTRIES),
@@ -230,7 +234,9 @@ static void put_sequence(struct pipeline *pipeline,
         put_leaf(pipeline, passage);
     } else {
         const struct stage *stage = &stages[found];
-        uint32_t rest = wanted & FROM(found + 1) & ~stage->skipped;
+        /* There may be several kinds of outliers. */
+        unsigned next = found + (found != OUTLIERS);
+        uint32_t rest = wanted & FROM(next) & ~stage->skipped;
 
         qres_step_put(&candidate->step, PIPELINE_KIND_BITS, pipeline->out);
         pipeline->operands |= candidate->operands;
@@ -299,7 +305,7 @@ int qres_pipeline_encode(const struct qres_transform_input *input,
         put_ordered(&pipeline);
     } else {
         qres_sequence_load(root, input->page.cells);
-        put_sequence(&pipeline, root, FROM(0));
+        put_sequence(&pipeline, root, FROM(NULLS));
     }
     if (out->error == QRES_OK) {
         unsigned level = input->page.level == QRES_LEVEL_ARCHIVE ? 3 : 0;

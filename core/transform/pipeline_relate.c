@@ -19,9 +19,8 @@
 #define CANDIDATES_MAX 12
 #define KEYED_SHARE    8    /* of a column's bits that a key must save */
 #define TABLE_SHARE    32   /* likewise of the table's */
-#define PAIR_SHARE     8    /* likewise, beyond the best single column */
-#define PAIR_REACH     8192 /* rows in which a pair of labels must recur */
-#define LABELS_MAX     4    /* columns that are combined in pairs */
+#define LONGER_SHARE   8    /* likewise, beyond a key of fewer columns */
+#define LABELS_REACH   8192 /* rows in which several labels must recur */
 #define JUDGES_MAX     32   /* about: the columns by which keys are compared */
 #define LINK_COST_MIN  128  /* Q8 bits per row of a column that is compared */
 #define NULL_BITS      4    /* between a null and a value */
@@ -33,20 +32,15 @@ struct row_pairs {
     size_t count;
 };
 
-/* Two columns, or the same one twice. */
-struct key {
-    uint16_t first;
-    uint16_t second;
-};
-
 struct table_survey {
     const struct qres_transform_table *table;
     uint32_t stride; /* between the columns that judge keys */
     int32_t cost;    /* of those, in Q8 bits per row */
     int32_t gain;    /* of the best key; 0: there is none */
     struct key best;
-    uint16_t labels[LABELS_MAX]; /* columns whose values recur */
-    unsigned label_count;
+    struct key labels;              /* columns whose values recur */
+    int32_t hints[KEY_COLUMNS_MAX]; /* what each of those saves alone */
+    int32_t hint;                   /* likewise, the last key that was tried */
     struct row_pairs neighbours;
     struct row_pairs tried;
     struct row_pairs keyed;
@@ -135,17 +129,20 @@ static void survey_columns(struct table_survey *survey, int64_t *spare) {
 /* ---- the key ------------------------------------------------------------- */
 
 /* The rows between `row` and the next with the same key, or `rest`. */
-static size_t find_partner(const struct table_survey *survey, struct key key,
-                           size_t row, size_t rest) {
-    const int64_t *first = survey->table->cells[key.first] + row;
-    const int64_t *second = survey->table->cells[key.second] + row;
-    size_t end =
-        key.first == key.second || rest < PAIR_REACH ? rest : PAIR_REACH;
+static size_t find_partner(const struct table_survey *survey,
+                           const struct key *key, size_t row, size_t rest) {
+    const int64_t *const *cells = survey->table->cells;
+    const int64_t *last = cells[key->columns[key->count - 1]] + row;
+    size_t end = key->count == 1 || rest < LABELS_REACH ? rest : LABELS_REACH;
 
     for (size_t i = 0; i < end; i++) {
-        i += qres_scan_find(second + 1 + i, end - i, *second);
-        if (i < end && first[1 + i] == *first) {
-            return i;
+        const uint16_t *column = key->columns;
+
+        i += qres_scan_find(last + 1 + i, end - i, *last);
+        while (i < end && cells[*column][row + 1 + i] == cells[*column][row]) {
+            if (++column == key->columns + key->count) {
+                return i;
+            }
         }
     }
     return rest;
@@ -158,7 +155,7 @@ enum pairing { KEY_UNIQUE, KEY_HELD, KEY_INTERLEAVED };
  * one keep their neighbour. Gives up if too many end up with their neighbour.
  */
 static enum pairing pair_by_key(const struct table_survey *survey,
-                                struct key key, size_t count,
+                                const struct key *key, size_t count,
                                 struct row_pairs *pairs) {
     size_t misses = 0;
     size_t held = 0;
@@ -183,12 +180,13 @@ static enum pairing pair_by_key(const struct table_survey *survey,
 }
 
 /* The Q8 bits per row that a key saves; 0 if that may be chance. */
-static int32_t gain_of(const struct table_survey *survey, uint32_t column,
+static int32_t gain_of(struct table_survey *survey, uint32_t column,
                        const struct row_pairs *pairs, int64_t *spare) {
     int32_t cost = survey->costs[column];
     int32_t gain =
         cost != 0 ? cost - weigh_pairs(survey, column, pairs, spare) : 0;
 
+    survey->hint += gain;
     return gain > cost / KEYED_SHARE ? gain : 0;
 }
 
@@ -202,13 +200,22 @@ _Static_assert(sizeof(struct table_survey) + QRES_LINK_WORK_SIZE <=
                    QRES_DIRECT_WORK_SIZE / 2,
                "work size");
 
+static int is_in_key(const struct key *key, uint32_t column) {
+    int is_found = 0;
+
+    for (unsigned i = 0; i < key->count; i++) {
+        is_found |= key->columns[i] == column;
+    }
+    return is_found;
+}
+
 /* Q8 bits per row that the tried pairs save in some columns outside a key. */
-static int32_t judge_pairs(const struct table_survey *survey, struct key key,
+static int32_t judge_pairs(struct table_survey *survey, const struct key *key,
                            int64_t *spare) {
     int32_t gain = 0;
 
     for (uint32_t i = 0; i < survey->table->column_count; i += survey->stride) {
-        if (i != key.first && i != key.second) {
+        if (!is_in_key(key, i)) {
             gain += gain_of(survey, i, &survey->tried, spare);
         }
     }
@@ -216,20 +223,39 @@ static int32_t judge_pairs(const struct table_survey *survey, struct key key,
 }
 
 /* Makes a key the best one if it saves more than `least` and than the best. */
-static enum pairing offer_key(struct table_survey *survey, struct key key,
-                              int32_t least, int64_t *spare) {
+static enum pairing offer_key(struct table_survey *survey,
+                              const struct key *key, int32_t least,
+                              int64_t *spare) {
     enum pairing found = pair_by_key(survey, key, KEY_PROBES, &survey->tried);
     int32_t gain =
         found == KEY_INTERLEAVED ? judge_pairs(survey, key, spare) : 0;
 
     if (gain > least && gain > survey->gain) {
         survey->gain = gain;
-        survey->best = key;
+        survey->best = *key;
     }
     return found;
 }
 
-/* Tries the measurements or the other columns, and notes the first labels. */
+/* Keeps the labels that save most, or else the first ones. */
+static void note_label(struct table_survey *survey, uint16_t column) {
+    unsigned place = survey->labels.count;
+
+    if (place < KEY_COLUMNS_MAX) {
+        survey->labels.count++;
+    } else {
+        for (unsigned i = place = 0; i < KEY_COLUMNS_MAX; i++) {
+            place = survey->hints[i] <= survey->hints[place] ? i : place;
+        }
+        if (survey->hint <= survey->hints[place]) {
+            return;
+        }
+    }
+    survey->labels.columns[place] = column;
+    survey->hints[place] = survey->hint;
+}
+
+/* Tries the measurements or the other columns, and notes the labels. */
 static void try_columns(struct table_survey *survey, int of_measurements,
                         int64_t *spare) {
     unsigned candidates = of_measurements ? 2 : CANDIDATES_MAX;
@@ -243,24 +269,30 @@ static void try_columns(struct table_survey *survey, int of_measurements,
             is_measurement(&survey->table->columns[i]) != of_measurements) {
             continue;
         }
-        found = offer_key(survey, (struct key){i, i}, least, spare);
+        survey->hint = 0;
+        found = offer_key(survey, &(struct key){{i}, 1}, least, spare);
         candidates -= found == KEY_INTERLEAVED;
-        if (found != KEY_UNIQUE && !of_measurements &&
-            survey->label_count < LABELS_MAX) {
-            survey->labels[survey->label_count++] = i;
+        if (found != KEY_UNIQUE && !of_measurements) {
+            note_label(survey, i);
         }
     }
 }
 
-/* Two labels may name a series, as a site and a device or variable do. */
-static void try_label_pairs(struct table_survey *survey, int64_t *spare) {
-    int32_t least = survey->gain + survey->cost / PAIR_SHARE;
+/* Several labels may name a series, as a site, a device and a variable do. */
+static void try_labels(struct table_survey *survey, unsigned count,
+                       int64_t *spare) {
+    int32_t least = survey->gain + survey->cost / LONGER_SHARE;
 
-    for (unsigned second = 1; second < survey->label_count; second++) {
-        for (unsigned first = 0; first < second; first++) {
-            struct key key = {survey->labels[first], survey->labels[second]};
+    for (unsigned set = 0; set >> survey->labels.count == 0; set++) {
+        struct key key = {{0}, 0};
 
-            (void)offer_key(survey, key, least, spare);
+        for (unsigned i = 0; set >> i != 0; i++) {
+            if (set >> i & 1) {
+                key.columns[key.count++] = survey->labels.columns[i];
+            }
+        }
+        if (key.count == count) {
+            (void)offer_key(survey, &key, least, spare);
         }
     }
 }
@@ -274,7 +306,7 @@ static int is_period_better(struct table_survey *survey, int64_t *spare) {
     uint8_t votes[PERIOD_MAX + 1] = {0};
     unsigned period = 0;
 
-    (void)pair_by_key(survey, survey->best, KEY_PROBES, pairs);
+    (void)pair_by_key(survey, &survey->best, KEY_PROBES, pairs);
     for (size_t i = 0; i < KEY_PROBES; i++) {
         unsigned distance = (unsigned)(pairs->rows[i] - pairs->before[i]);
 
@@ -288,7 +320,7 @@ static int is_period_better(struct table_survey *survey, int64_t *spare) {
             pairs->rows[i] = (uint16_t)(pairs->before[i] + period);
         }
     }
-    return period != 0 && judge_pairs(survey, survey->best, spare) >
+    return period != 0 && judge_pairs(survey, &survey->best, spare) >
                               survey->gain + survey->cost / TABLE_SHARE;
 }
 
@@ -296,12 +328,14 @@ static int is_period_better(struct table_survey *survey, int64_t *spare) {
 static int find_key(struct table_survey *survey, int64_t *spare) {
     survey->stride = survey->table->column_count / JUDGES_MAX | 1;
     survey->cost = survey->gain = 0;
-    survey->label_count = 0;
+    survey->labels.count = 0;
     for (uint32_t i = 0; i < survey->table->column_count; i += survey->stride) {
         survey->cost += survey->costs[i];
     }
     try_columns(survey, 0, spare);
-    try_label_pairs(survey, spare);
+    for (unsigned count = 2; count <= survey->labels.count; count++) {
+        try_labels(survey, count, spare);
+    }
     if (survey->gain == 0) {
         try_columns(survey, 1, spare);
     }
@@ -309,11 +343,13 @@ static int find_key(struct table_survey *survey, int64_t *spare) {
 }
 
 static void adopt_key(struct table_survey *survey, int64_t *spare) {
-    struct key key = survey->best;
+    const struct key *key = &survey->best;
 
     (void)pair_by_key(survey, key, survey->neighbours.count, &survey->keyed);
     /* So they get no references, which would lengthen the chains of all. */
-    survey->costs[key.first] = survey->costs[key.second] = 0;
+    for (unsigned i = 0; i < key->count; i++) {
+        survey->costs[key->columns[i]] = 0;
+    }
     for (uint32_t i = 0; i < survey->table->column_count; i++) {
         int32_t gain = gain_of(survey, i, &survey->keyed, spare);
 
@@ -378,7 +414,7 @@ void qres_pipeline_relate(const struct qres_transform_table *table,
                               (uint8_t *)context->work +
                                   QRES_TRANSFORM_ENCODE_SIZE(table->row_count)};
     int64_t *spare = context->work;
-    struct shared_key key = {survey->costs, survey->is_keyed, {0}};
+    struct shared_key key = {survey->costs, survey->is_keyed, &survey->best};
     int has_key;
 
     survey->table = table;
@@ -386,8 +422,6 @@ void qres_pipeline_relate(const struct qres_transform_table *table,
     has_key = find_key(survey, spare);
     if (has_key) {
         adopt_key(survey, spare);
-        key.columns[0] = survey->best.first;
-        key.columns[1] = survey->best.second;
     }
     link_columns(survey, spare, survey + 1);
     /* The low bits of integers do count when a formula can save them. */

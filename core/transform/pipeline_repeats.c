@@ -24,7 +24,8 @@
 #define MATCH_WINDOW_MIN 1536
 #define MATCH_WINDOW_MAX 4096
 
-#define PEAKS_COUNT_MAX 400 /* entries, unless the values are large */
+#define OUTLIER_SPAN_MIN 32
+#define PEAKS_COUNT_MAX  400 /* entries, unless the values are large */
 
 /* Whether the children of a whole sequence are estimated to save a share. */
 static int children_save(const struct passage *passage, uint32_t before,
@@ -40,6 +41,48 @@ static int children_save(const struct passage *passage, uint32_t before,
 }
 
 /* ---- cycles, runs and stretches ------------------------------------------ */
+
+/* A step has two keys at most, and the first two are already in order. */
+int qres_stage_more_keys(struct passage *passage) {
+    const uint8_t *keys = passage->search->input->plan.more_keys;
+    struct candidate *candidate = &passage->candidate;
+
+    if (keys[0] == 0) {
+        return 0;
+    }
+    candidate->step.parameters[0] = 1;
+    candidate->step.parameters[1] = keys[0];
+    candidate->step.parameters[2] = keys[1];
+    candidate->operands = (1u << keys[0] | 1u << keys[1]) >> 1;
+    qres_split_series(passage->search, &passage->sequence, candidate);
+    return 1;
+}
+
+/*
+ * Dropouts such as -9999, or a second state, show as steps across the range,
+ * beyond those between the windows of a sample. They lie past the widest gap
+ * between the values, or they are the least value.
+ */
+int qres_stage_outliers(struct passage *passage) {
+    struct candidate *candidate = &passage->candidate;
+    const int64_t *values = candidate->sample->values;
+    size_t count = candidate->sample->count;
+    value_bounds bounds = qres_scan_bounds(values, count);
+    size_t large = qres_scan_leaps(values, count, bounds.span / 4);
+
+    if (bounds.span < OUTLIER_SPAN_MIN || large <= 2 + count / WINDOW_SIZE ||
+        2 * large < qres_scan_leaps(values, count, bounds.span / 32)) {
+        return 0;
+    }
+    if (qres_detect_outliers(passage->search, &passage->sequence, candidate) &&
+        qres_passage_try(passage, qres_split_partition, LEAVES_PARTITION)) {
+        return 1;
+    }
+    candidate->child_count = 0;
+    candidate->hints[0] = candidate->hints[1] = bounds.least;
+    return 4 * qres_scan_equal(values, count, bounds.least) > large &&
+           qres_passage_try(passage, qres_split_partition, LEAVES_PARTITION);
+}
 
 /* Series that alternate without a key. */
 int qres_stage_period(struct passage *passage) {
@@ -203,10 +246,9 @@ static int has_repeated_end(const struct sequence *sequence) {
     enum { LENGTH = 32 };
     const int64_t *values = sequence->values;
     size_t last = sequence->count - LENGTH;
-    size_t end = sequence->count - MATCH_WINDOW_MIN / 2;
+    size_t end = sequence->count - sequence->count / 8;
 
-    if (sequence->count <= MATCH_WINDOW_MIN ||
-        qres_scan_leaps(values + last, LENGTH, 1) < LENGTH / 2) {
+    if (qres_scan_leaps(values + last, LENGTH, 0) < LENGTH / 4) {
         return 0;
     }
     for (size_t i = 0; i < end; i++) {
@@ -224,16 +266,21 @@ int qres_stage_matches(struct passage *passage) {
     struct scratch saved = passage->search->frame.scratch;
     struct sequence window = passage->sequence;
     uint32_t count = passage->sequence.count;
+    int is_cycle;
 
     if (count < MATCH_COUNT_MIN || qres_passage_bits(passage) < count / 2) {
         return 0;
     }
-    if (!has_repeated_end(&window)) {
+    is_cycle = has_repeated_end(&window);
+    if (!is_cycle) {
         take_window(&window);
+        is_cycle = has_repeated_end(&window);
     }
     passage->candidate.stake =
         (size_t)((uint64_t)passage->bits / 8 * window.count / count);
-    if (!qres_detect_matches(passage->search, &window, &passage->candidate) ||
+    /* The detector also sets the hints, but may overlook a short cycle. */
+    if ((!qres_detect_matches(passage->search, &window, &passage->candidate) &&
+         !is_cycle) ||
         (window.count < count / 2 && !matches_save(passage, &window))) {
         return 0;
     }

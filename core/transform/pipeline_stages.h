@@ -13,6 +13,7 @@
 #define LEAVES_MOST       248
 #define LEAVES_GRID       240
 #define LEAVES_FORMULA    224
+#define LEAVES_PARTITION  208
 #define LEAVES_REMAINDERS 171
 #define LEAVES_EXACT      32
 
@@ -29,9 +30,9 @@ struct passage {
 typedef int pipeline_stage(struct passage *passage);
 
 /* pipeline_repeats.c */
-pipeline_stage qres_stage_period, qres_stage_nulls, qres_stage_usual,
-    qres_stage_runs, qres_stage_held, qres_stage_matches, qres_stage_dictionary,
-    qres_stage_peaks;
+pipeline_stage qres_stage_more_keys, qres_stage_outliers, qres_stage_period,
+    qres_stage_nulls, qres_stage_usual, qres_stage_runs, qres_stage_held,
+    qres_stage_matches, qres_stage_dictionary, qres_stage_peaks;
 
 /* pipeline_numbers.c */
 pipeline_stage qres_stage_decimal, qres_stage_near_decimal, qres_stage_divisor,

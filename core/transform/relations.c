@@ -179,6 +179,7 @@ static void grant_predictors(const struct linker *linker,
     }
     for (unsigned i = 0; i < 2; i++) {
         plan->keys[i] = numbers[plan->keys[i]];
+        plan->more_keys[i] = numbers[plan->more_keys[i]];
         plan->terms[i] = renumber_term(plan->terms[i], numbers);
     }
     for (unsigned i = 0; i < QRES_CONTEXTS_MAX; i++) {
@@ -228,15 +229,16 @@ void qres_transform_relate(const struct qres_transform_table *table,
 static void grant_key(struct linker *linker, const struct shared_key *key) {
     for (unsigned i = 0; i < linker->block.count; i++) {
         struct related_column *column = &linker->block.columns[i];
-        uint8_t *keys = column->plan->keys;
+        unsigned count = key->is_keyed[column->index] ? key->key->count : 0;
+        uint8_t numbers[KEY_COLUMNS_MAX] = {0};
 
         column->cost = key->costs[column->index];
-        if (key->is_keyed[column->index]) {
-            keys[0] = add_reference(linker, column->column, key->columns[0]);
+        for (unsigned k = 0; k < count; k++) {
+            numbers[k] =
+                add_reference(linker, column->column, key->key->columns[k]);
         }
-        if (keys[0] != 0 && key->columns[1] != key->columns[0]) {
-            keys[1] = add_reference(linker, column->column, key->columns[1]);
-        }
+        memcpy(column->plan->keys, numbers, 2);
+        memcpy(column->plan->more_keys, numbers + 2, 2);
     }
 }
 

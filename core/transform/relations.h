@@ -51,11 +51,19 @@ struct column_block {
     const struct effort *effort;
 };
 
+#define KEY_COLUMNS_MAX 4
+
+/* The columns that together name a series. */
+struct key {
+    uint16_t columns[KEY_COLUMNS_MAX];
+    uint16_t count;
+};
+
 /* The one key of a row group, and what a sample shows of each column. */
 struct shared_key {
     const int32_t *costs;    /* [columns] as in related_column */
     const uint8_t *is_keyed; /* [columns] it gains from the key's order */
-    uint16_t columns[2];     /* equal if one column is the key */
+    const struct key *key;
 };
 
 /* Also sets the costs of the columns, which the search for formulas uses. */

@@ -304,6 +304,62 @@ static void two_columns_name_a_device(void **state) {
 }
 
 /* The second column barely changes for each device, so it resembles a key. */
+static void three_columns_name_a_device(void **state) {
+    uint8_t level = begin_table(state, ROWS);
+    int64_t readings[60];
+
+    for (unsigned series = 0; series < 60; series++) {
+        readings[series] = draw(900000);
+    }
+    for (size_t row = 0; row < ROWS; row++) {
+        int64_t series = draw(60);
+
+        groups->cells[0][row] = series / 15;
+        groups->cells[1][row] = series / 5 % 3;
+        groups->cells[2][row] = series % 5;
+        groups->cells[3][row] = readings[series] += draw(4);
+    }
+    write_table(level, 1, &first);
+    assert_in_range(first.page_sizes[3], 1, ROWS * 3 / 8);
+}
+
+/* Meters that rise by 2 bits, and read 0, 0 or 65535, or one of three states. */
+static void dropouts_cost_only_their_positions(void **state) {
+    uint8_t level = begin_table(state, ROWS);
+    int64_t readings[3] = {1000000, 0, 20000};
+    int64_t states[3] = {0, 200000, 500000};
+
+    for (size_t row = 0; row < ROWS; row++) {
+        for (unsigned i = 0; i < 3; i++) {
+            groups->cells[i][row] = draw(5) == 0 ? 0 : (readings[i] += draw(4));
+        }
+        groups->cells[2][row] = draw(5) == 0 ? 65535 : groups->cells[2][row];
+        groups->cells[3][row] = states[draw(3)] += draw(4);
+    }
+    write_table(level, 1, &first);
+    for (unsigned i = 0; i < COLUMNS; i++) {
+        assert_in_range(first.page_sizes[i], 1, ROWS * 4 / 8);
+    }
+}
+
+static void cycles_of_flags_are_stored_once(void **state) {
+    enum { CYCLE = 2500 };
+    uint8_t level = begin_table(state, ROWS);
+
+    for (size_t row = 0; row < ROWS; row++) {
+        groups->cells[0][row] = row % 7 < 2;
+        groups->cells[1][row] = row % 5 == 0;
+        groups->cells[2][row] = row % 7 < 3 && row < ROWS - 500;
+        groups->cells[3][row] =
+            row < CYCLE ? draw(2) : groups->cells[3][row - CYCLE];
+    }
+    write_table(level, 1, &first);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_in_range(first.page_sizes[i], 1, 80);
+    }
+    assert_in_range(first.page_sizes[3], 1, CYCLE * 3 / 16);
+}
+
 static void unnamed_devices_take_turns(void **state) {
     uint8_t level = begin_table(state, ROWS);
 
@@ -507,6 +563,9 @@ int main(void) {
     AT_BOTH_LEVELS(&rows, tables_round_trip_on_any_threads);
     AT_BOTH_LEVELS(&rows, devices_cost_little_in_time_order);
     AT_BOTH_LEVELS(&rows, two_columns_name_a_device);
+    AT_BOTH_LEVELS(&rows, three_columns_name_a_device);
+    AT_BOTH_LEVELS(&rows, dropouts_cost_only_their_positions);
+    AT_BOTH_LEVELS(&rows, cycles_of_flags_are_stored_once);
     AT_BOTH_LEVELS(&rows, unnamed_devices_take_turns);
     AT_BOTH_LEVELS(&rows, a_daily_cycle_drifts);
     AT_BOTH_LEVELS(&rows, a_long_cycle_is_stored_once);

@@ -296,8 +296,8 @@ def merge(path: PathLike, *inputs: Any, output: Optional[PathLike] = None,
         key: The columns that identify a series, so that other series stay. Implies
             `update` unless `replace_range` is given.
         dry_run: Whether to compute the result without changing any file.
-        level: Compression level, as for `write`. By default, `"quick"` is kept, and so
-            is `"archive"` in format 1.5.
+        level: Compression level, as for `write`. By default, `"quick"` and
+            `"archive"` are kept.
         replace: Whether to overwrite an existing `output`, to write into a directory
             that is an input, to add rows that `append` accepts only with `force`, and
             to undo a change although that doubles rows.
