@@ -100,7 +100,7 @@ set(optimise ${small})
 add_wasm_objects(core_objects core ${sources})
 list(PREPEND core_objects ${kernel_objects} ${mixing_objects})
 set(optimise -Oz) # without LTO, which could fill the tables at link time
-add_wasm_objects(table_objects port port/computed_tables.c)
+add_wasm_objects(table_objects port port/computed_tables.c port/bulk_memory.c)
 set(optimise ${small})
 
 # Code that writes files or uses sockets is left out; c/no_files.c returns errors
