@@ -272,7 +272,9 @@ static void try_columns(struct table_survey *survey, int of_measurements,
         survey->hint = 0;
         found = offer_key(survey, &(struct key){{i}, 1}, least, spare);
         candidates -= found == KEY_INTERLEAVED;
-        if (found != KEY_UNIQUE && !of_measurements) {
+        /* No part of a key pairs rows much worse than their order does. */
+        if (found != KEY_UNIQUE && !of_measurements &&
+            survey->hint > -survey->cost / LONGER_SHARE) {
             note_label(survey, i);
         }
     }
