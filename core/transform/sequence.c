@@ -466,14 +466,16 @@ static void sort_rows(struct scratch scratch, const int64_t *keys, size_t count,
     starts = SCRATCH_ARRAY(&scratch, uint16_t, (size_t)bounds.span + 2);
     memset(starts, 0, ((size_t)bounds.span + 2) * sizeof *starts);
     for (size_t i = 0; i < count; i++) {
-        places[i] = starts[keys[i] - bounds.least + 1]++;
+        starts[keys[i] - bounds.least + 1]++;
     }
     for (size_t key = 0; key < bounds.span; key++) {
         starts[key + 1] = (uint16_t)(starts[key + 1] + starts[key]);
     }
     for (size_t i = 0; i < count; i++) {
-        places[i] = (uint16_t)(places[i] + starts[keys[i] - bounds.least]);
-        rows[places[i]] = (uint16_t)i;
+        uint16_t place = starts[keys[i] - bounds.least]++;
+
+        places[i] = place;
+        rows[place] = (uint16_t)i;
     }
 }
 
