@@ -37,8 +37,8 @@ struct table_survey {
     uint32_t stride; /* between the columns that judge keys */
     int32_t cost;    /* of those, in Q8 bits per row */
     int32_t gain;    /* of the best key; 0: there is none */
-    struct key best;
-    struct key labels;              /* columns whose values recur */
+    struct key_columns best;
+    struct key_columns labels;      /* columns whose values recur */
     int32_t hints[KEY_COLUMNS_MAX]; /* what each of those saves alone */
     int32_t hint;                   /* likewise, the last key that was tried */
     struct row_pairs neighbours;
@@ -130,17 +130,18 @@ static void survey_columns(struct table_survey *survey, int64_t *spare) {
 
 /* The rows between `row` and the next with the same key, or `rest`. */
 static size_t find_partner(const struct table_survey *survey,
-                           const struct key *key, size_t row, size_t rest) {
+                           const struct key_columns *key, size_t row,
+                           size_t rest) {
     const int64_t *const *cells = survey->table->cells;
-    const int64_t *last = cells[key->columns[key->count - 1]] + row;
+    const int64_t *last = cells[key->of[key->count - 1]] + row;
     size_t end = key->count == 1 || rest < LABELS_REACH ? rest : LABELS_REACH;
 
     for (size_t i = 0; i < end; i++) {
-        const uint16_t *column = key->columns;
+        const uint16_t *column = key->of;
 
         i += qres_scan_find(last + 1 + i, end - i, *last);
         while (i < end && cells[*column][row + 1 + i] == cells[*column][row]) {
-            if (++column == key->columns + key->count) {
+            if (++column == key->of + key->count) {
                 return i;
             }
         }
@@ -155,7 +156,7 @@ enum pairing { KEY_UNIQUE, KEY_HELD, KEY_INTERLEAVED };
  * one keep their neighbour. Gives up if too many end up with their neighbour.
  */
 static enum pairing pair_by_key(const struct table_survey *survey,
-                                const struct key *key, size_t count,
+                                const struct key_columns *key, size_t count,
                                 struct row_pairs *pairs) {
     size_t misses = 0;
     size_t held = 0;
@@ -200,18 +201,18 @@ _Static_assert(sizeof(struct table_survey) + QRES_LINK_WORK_SIZE <=
                    QRES_DIRECT_WORK_SIZE / 2,
                "work size");
 
-static int is_in_key(const struct key *key, uint32_t column) {
+static int is_in_key(const struct key_columns *key, uint32_t column) {
     int is_found = 0;
 
     for (unsigned i = 0; i < key->count; i++) {
-        is_found |= key->columns[i] == column;
+        is_found |= key->of[i] == column;
     }
     return is_found;
 }
 
 /* Q8 bits per row that the tried pairs save in some columns outside a key. */
-static int32_t judge_pairs(struct table_survey *survey, const struct key *key,
-                           int64_t *spare) {
+static int32_t judge_pairs(struct table_survey *survey,
+                           const struct key_columns *key, int64_t *spare) {
     int32_t gain = 0;
 
     for (uint32_t i = 0; i < survey->table->column_count; i += survey->stride) {
@@ -224,7 +225,7 @@ static int32_t judge_pairs(struct table_survey *survey, const struct key *key,
 
 /* Makes a key the best one if it saves more than `least` and than the best. */
 static enum pairing offer_key(struct table_survey *survey,
-                              const struct key *key, int32_t least,
+                              const struct key_columns *key, int32_t least,
                               int64_t *spare) {
     enum pairing found = pair_by_key(survey, key, KEY_PROBES, &survey->tried);
     int32_t gain =
@@ -251,7 +252,7 @@ static void note_label(struct table_survey *survey, uint16_t column) {
             return;
         }
     }
-    survey->labels.columns[place] = column;
+    survey->labels.of[place] = column;
     survey->hints[place] = survey->hint;
 }
 
@@ -270,7 +271,7 @@ static void try_columns(struct table_survey *survey, int of_measurements,
             continue;
         }
         survey->hint = 0;
-        found = offer_key(survey, &(struct key){{i}, 1}, least, spare);
+        found = offer_key(survey, &(struct key_columns){{i}, 1}, least, spare);
         candidates -= found == KEY_INTERLEAVED;
         /* No part of a key pairs rows much worse than their order does. */
         if (found != KEY_UNIQUE && !of_measurements &&
@@ -286,11 +287,11 @@ static void try_labels(struct table_survey *survey, unsigned count,
     int32_t least = survey->gain + survey->cost / LONGER_SHARE;
 
     for (unsigned set = 0; set >> survey->labels.count == 0; set++) {
-        struct key key = {{0}, 0};
+        struct key_columns key = {{0}, 0};
 
         for (unsigned i = 0; set >> i != 0; i++) {
             if (set >> i & 1) {
-                key.columns[key.count++] = survey->labels.columns[i];
+                key.of[key.count++] = survey->labels.of[i];
             }
         }
         if (key.count == count) {
@@ -345,12 +346,12 @@ static int find_key(struct table_survey *survey, int64_t *spare) {
 }
 
 static void adopt_key(struct table_survey *survey, int64_t *spare) {
-    const struct key *key = &survey->best;
+    const struct key_columns *key = &survey->best;
 
     (void)pair_by_key(survey, key, survey->neighbours.count, &survey->keyed);
     /* So they get no references, which would lengthen the chains of all. */
     for (unsigned i = 0; i < key->count; i++) {
-        survey->costs[key->columns[i]] = 0;
+        survey->costs[key->of[i]] = 0;
     }
     for (uint32_t i = 0; i < survey->table->column_count; i++) {
         int32_t gain = gain_of(survey, i, &survey->keyed, spare);

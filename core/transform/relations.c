@@ -229,13 +229,13 @@ void qres_transform_relate(const struct qres_transform_table *table,
 static void grant_key(struct linker *linker, const struct shared_key *key) {
     for (unsigned i = 0; i < linker->block.count; i++) {
         struct related_column *column = &linker->block.columns[i];
-        unsigned count = key->is_keyed[column->index] ? key->key->count : 0;
+        unsigned count = key->is_keyed[column->index] ? key->columns->count : 0;
         uint8_t numbers[KEY_COLUMNS_MAX] = {0};
 
         column->cost = key->costs[column->index];
         for (unsigned k = 0; k < count; k++) {
             numbers[k] =
-                add_reference(linker, column->column, key->key->columns[k]);
+                add_reference(linker, column->column, key->columns->of[k]);
         }
         memcpy(column->plan->keys, numbers, 2);
         memcpy(column->plan->more_keys, numbers + 2, 2);

@@ -54,8 +54,8 @@ struct column_block {
 #define KEY_COLUMNS_MAX 4
 
 /* The columns that together name a series. */
-struct key {
-    uint16_t columns[KEY_COLUMNS_MAX];
+struct key_columns {
+    uint16_t of[KEY_COLUMNS_MAX];
     uint16_t count;
 };
 
@@ -63,7 +63,7 @@ struct key {
 struct shared_key {
     const int32_t *costs;    /* [columns] as in related_column */
     const uint8_t *is_keyed; /* [columns] it gains from the key's order */
-    const struct key *key;
+    const struct key_columns *columns;
 };
 
 /* Also sets the costs of the columns, which the search for formulas uses. */

@@ -243,24 +243,25 @@ TOKEN_LOOP size_t get_tokens(struct token_decoder *decoder, unsigned rate,
 TOKEN_LOOP size_t get_values(const struct token_decoder *decoder,
                              int64_t *values, size_t first, size_t end,
                              size_t position) {
-    int is_wide = decoder->widths[decoder->token_count - 1] > 56;
+    if (decoder->widths[decoder->token_count - 1] > 56) {
+        for (size_t i = first; i < end; i++) {
+            size_t token = decoder->tokens[i];
+            uint64_t bits = (uint32_t)peek_bits(decoder->stream, position) |
+                            peek_bits(decoder->stream, position + 32) << 32;
 
+            values[i] = qres_int64(decoder->bases[token] +
+                                   (bits & decoder->masks[token]));
+            position += decoder->widths[token];
+        }
+        return position;
+    }
     TOKEN_UNROLL
-    for (size_t i = first; i < end && !is_wide; i++) {
+    for (size_t i = first; i < end; i++) {
         size_t token = decoder->tokens[i];
 
         values[i] = qres_int64(
             decoder->bases[token] +
             (peek_bits(decoder->stream, position) & decoder->masks[token]));
-        position += decoder->widths[token];
-    }
-    for (size_t i = first; i < end && is_wide; i++) {
-        size_t token = decoder->tokens[i];
-        uint64_t bits = (uint32_t)peek_bits(decoder->stream, position) |
-                        peek_bits(decoder->stream, position + 32) << 32;
-
-        values[i] =
-            qres_int64(decoder->bases[token] + (bits & decoder->masks[token]));
         position += decoder->widths[token];
     }
     return position;
