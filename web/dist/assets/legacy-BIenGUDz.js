@@ -1,0 +1,1 @@
+import{Qn as e}from"./index-DMIll_3J.js";e();
