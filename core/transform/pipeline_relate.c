@@ -23,6 +23,7 @@
 #define LABELS_REACH   8192 /* rows in which several labels must recur */
 #define JUDGES_MAX     32   /* about: the columns by which keys are compared */
 #define LINK_COST_MIN  128  /* Q8 bits per row of a column that is compared */
+#define HINT_COST_MIN  1024 /* likewise, of one that may mix several series */
 #define NULL_BITS      4    /* between a null and a value */
 
 /* Rows, each with an earlier one. */
@@ -187,7 +188,7 @@ static int32_t gain_of(struct table_survey *survey, uint32_t column,
     int32_t gain =
         cost != 0 ? cost - weigh_pairs(survey, column, pairs, spare) : 0;
 
-    survey->hint += gain;
+    survey->hint += cost >= HINT_COST_MIN ? gain : 0;
     return gain > cost / KEYED_SHARE ? gain : 0;
 }
 
