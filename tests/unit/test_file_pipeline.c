@@ -323,7 +323,7 @@ static void three_columns_name_a_device(void **state) {
     assert_in_range(first.page_sizes[3], 1, ROWS * 3 / 8);
 }
 
-/* Meters that rise by 2 bits, and read 0, 0 or 65535, or one of three states. */
+/* Meters that rise by 2 bits, with dropouts or with three states. */
 static void dropouts_cost_only_their_positions(void **state) {
     uint8_t level = begin_table(state, ROWS);
     int64_t readings[3] = {1000000, 0, 20000};
