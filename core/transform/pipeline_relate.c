@@ -438,4 +438,8 @@ void qres_pipeline_relate(const struct qres_transform_table *table,
     qres_relate_by_key(table, effort, is_text,
                        !has_key && effort->key_share != 0 ? NULL : &key,
                        scratch);
+    /* Any contexts of that search would be taken for further keys. */
+    for (uint32_t i = 0; !has_key && i < table->column_count; i++) {
+        table->plans[i].contexts[0] = 0;
+    }
 }

@@ -44,7 +44,7 @@ static int children_save(const struct passage *passage, uint32_t before,
 
 /* A step has two keys at most, and the first two are already in order. */
 int qres_stage_more_keys(struct passage *passage) {
-    const uint8_t *keys = passage->search->input->plan.more_keys;
+    const uint8_t *keys = passage->search->input->plan.contexts;
     struct candidate *candidate = &passage->candidate;
 
     if (keys[0] == 0) {

@@ -179,7 +179,6 @@ static void grant_predictors(const struct linker *linker,
     }
     for (unsigned i = 0; i < 2; i++) {
         plan->keys[i] = numbers[plan->keys[i]];
-        plan->more_keys[i] = numbers[plan->more_keys[i]];
         plan->terms[i] = renumber_term(plan->terms[i], numbers);
     }
     for (unsigned i = 0; i < QRES_CONTEXTS_MAX; i++) {
@@ -238,7 +237,8 @@ static void grant_key(struct linker *linker, const struct shared_key *key) {
                 add_reference(linker, column->column, key->columns->of[k]);
         }
         memcpy(column->plan->keys, numbers, 2);
-        memcpy(column->plan->more_keys, numbers + 2, 2);
+        /* Pipeline pages have no contexts, so those hold further keys. */
+        memcpy(column->plan->contexts, numbers + 2, 2);
     }
 }
 

@@ -128,7 +128,6 @@ struct qres_transform_plan {
     uint8_t is_integral;  /* the formula predicts differences */
     uint8_t is_promising; /* search even if a sample shows no structure */
     uint16_t terms[2];    /* of the formula (spec/transforms.md 4.3) */
-    uint8_t more_keys[2]; /* by which a pipeline page sorts once more */
 };
 
 /* A row group to search for relations between columns. */
