@@ -1,0 +1,1 @@
+import{Qn as e}from"./index-BaE1OhWY.js";e();

@@ -1,1 +1,0 @@
-import{Qn as e}from"./index-BsBhVAXO.js";e();
