@@ -116,7 +116,7 @@ test("a typed table is shown, and saved as CSV", () =>
       execFileSync(join(process.env.QRES_BUILD, program), words, { cwd: folder });
     run("tests/wasm/write_typed_tables");
     await drop(page, "typed.qres", readFileSync(join(folder, "archive.qres")));
-    await shows(page.locator("#status"), "typed.qres: 250 rows, 17 columns");
+    await shows(page.locator("#status"), "typed.qres: 250 rows, 18 columns");
     assert.equal(await page.locator("figure svg").count(), 11);
     const csv = run("qres", "decompress", "-q", "archive.qres", "-o", "-");
     await assertSaves(page, "Save as text", "typed.csv", csv);
